@@ -5,10 +5,11 @@ import { describe, expect, test } from "vitest";
 import type { KeptPoint } from "../src/core/points.ts";
 import { defaultTiers } from "../src/core/retention.ts";
 import { mebibyte } from "../src/core/space.ts";
+import { PointKeeper } from "../src/node/point-keeper.ts";
 import type { PrimaryRole } from "../src/node/primary-role.ts";
 import type { Store } from "../src/node/store.ts";
 import { damage, holderPair, shell } from "./holder-pair.ts";
-import { backings, canRun, primaryOf, wasteBlocks } from "./real-pools.ts";
+import { backings, canRun, contextOf, primaryOf, wasteBlocks } from "./real-pools.ts";
 
 const hourMs = 3_600_000;
 const patiently = { timeout: 20_000, interval: 100 };
@@ -217,6 +218,24 @@ describe.skipIf(!canRun).each(backings)(
       await expect.poll(() => role.step().then(() => role.report().usedBytes), patiently).toBe(8 * mebibyte);
       await role.step();
       expect(await store.exclusively(() => pool.hasChanged(1, store.state.newest ?? ""))).toBe(false);
+    });
+
+    test("outlast the deletion of all files, also on a disk with little room and after a restart", async () => {
+      const change = { settings, sizeBytes: 4_096 * mebibyte };
+      const { pool, role, disk } = await primaryOf(change, backing);
+      await role.step();
+      shell(pool.pathOf(1), "fallocate -l 2000M photos; sync -f .");
+      await expect.poll(() => role.step().then(() => role.report().usedBytes), patiently).toBe(2_000 * mebibyte);
+      await role.takePoint({ reason: "manual" });
+      shell(pool.pathOf(1), "rm photos");
+      disk.reserveBytes = 200 * mebibyte + ((await pool.space()).spareBytes - 1_000 * mebibyte) / 2;
+      const keeper = new PointKeeper(await contextOf(pool, change), {
+        lackOfRoom: async () => undefined,
+        fileBytes: () => 0,
+        prune: async () => undefined,
+      });
+      await keeper.makeRoom();
+      expect(keeper.report()).toMatchObject({ givenUp: [], kept: { length: 1 } });
     });
   },
 );

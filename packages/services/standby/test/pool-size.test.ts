@@ -61,7 +61,13 @@ function layoutOf(chunks: string, data: number, reserved: number) {
     startBytes: Number(start) * mebibyte,
     bytes: Number(length) * mebibyte,
   }));
-  return { chunks: parsed, dataBytes: data * mebibyte, metadataBytes: mebibyte, reservedBytes: reserved * mebibyte };
+  return {
+    chunks: parsed,
+    dataBytes: data * mebibyte,
+    metadataBytes: mebibyte,
+    newChunkBytes: 256 * mebibyte,
+    reservedBytes: reserved * mebibyte,
+  };
 }
 
 test.each([
@@ -73,6 +79,11 @@ test.each([
   ["then cuts a small pool to the least size", layoutOf("m1+15 d16+8 m264+256", 2, 560), { toBytes: 256 * mebibyte }],
 ])("a pool that shrinks %s", (_, layout, step) => {
   expect(nextShrink(layout) ?? nextTrim(layout)).toMatchObject(step);
+});
+
+test("a kernel that makes chunks of 1 GiB does not get the same data moved again and again", () => {
+  const layout = { ...layoutOf("m1+15 d528+1024", 200, 1_584), newChunkBytes: 1_024 * mebibyte };
+  expect(nextShrink(layout) ?? nextTrim(layout)).toBeUndefined();
 });
 
 test("a pool with a partly used chunk for each size of extents is left alone", () => {

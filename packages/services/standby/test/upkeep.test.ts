@@ -3,6 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { silentLogger } from "@revoada/fabric";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { mebibyte } from "../src/core/space.ts";
+import { PoolLimit } from "../src/node/pool-limit.ts";
 import { PrimarySpace } from "../src/node/primary-space.ts";
 import { StandbySpace } from "../src/node/standby-space.ts";
 import { Store } from "../src/node/store.ts";
@@ -145,4 +146,25 @@ test.each([
   Object.assign(space, { metadataFreeBytes: 4 * mebibyte, dataGroupsFreeBytes: freeInGroups });
   await new StandbySpace(context).reserve();
   expect(balance).toHaveBeenCalledTimes(balances);
+});
+
+test("the files of a volume do not inherit the room of a history that has gone", async () => {
+  const limit = vi.fn<(bytes: number) => Promise<void>>(nothing);
+  const { context, space } = wastefulPool({ pool: { limit } });
+  const files = { measuredBytes: 0, mostBytes: 0 };
+  const poolLimit = new PoolLimit(context);
+  await poolLimit.forFiles(space as never, files);
+  await poolLimit.forFiles(
+    { ...space, usedBytes: 0, freeBytes: 5 * gibibyte, metadataFreeBytes: 5 * gibibyte } as never,
+    files,
+  );
+  expect(limit.mock.calls.map(([bytes]) => bytes / mebibyte)).toEqual([4_864, 1_792]);
+});
+
+test("a standby begins no full copy that would not fit beside its present one", async () => {
+  const { context } = wastefulPool();
+  const offer = () => ({ chunks: ReadableStream.from([]), fileBytes: 3 * gibibyte, usedBytes: 3 * gibibyte });
+  const take = (isFull: boolean) => Array.fromAsync(new StandbySpace(context).guard(offer(), isFull) ?? []);
+  await expect(take(true)).rejects.toMatchObject({ code: "VOLUME_REFUSED" });
+  await expect(take(false)).resolves.toEqual([]);
 });

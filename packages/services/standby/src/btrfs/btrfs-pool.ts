@@ -215,7 +215,7 @@ export class BtrfsPool implements Pool {
   ): Promise<void> {
     const check = async (): Promise<void> => {
       if ((await freeBytesAt(this.#root)) < this.#space.reserveBytes)
-        throw new VolumeError("VOLUME_COPY_FAILED", "its pool is full");
+        throw new VolumeError("VOLUME_REFUSED", "its pool is full");
     };
     await check();
     const receiving = receiveStream(this.#copies, chunks, { signal, check });

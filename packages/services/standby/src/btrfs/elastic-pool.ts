@@ -16,11 +16,13 @@ import type { MountedImage } from "./mounted-image.ts";
 import { Reserve } from "./reserve.ts";
 import { Shrinker } from "./shrinker.ts";
 import type { OwnSpace } from "./sysfs.ts";
+import { isLackOfRoom } from "./tools.ts";
 
 /** Above this many bytes in about the last second and a half, a pool counts as busy. */
 const busyBytes = 32 * mebibyte;
 const maxAheadBytes = 2_048 * mebibyte;
-const chunksEveryMs = 3_000;
+/** The pauses between two readings of the chunks. */
+const rereadMs = { changed: 3_000, commit: 35_000, settled: 600_000 };
 const retryMs = 2_000;
 /** Enough for a block group, and for the pool's own reserve. */
 const extensionBytes = 32 * mebibyte;
@@ -55,8 +57,10 @@ export class ElasticPool implements PoolSpace {
   #borrowedBytes = 0;
   #isElastic = false;
   #chunksAtMs = Number.NEGATIVE_INFINITY;
+  #differedAtMs = Number.NEGATIVE_INFINITY;
   #written = { atMs: 0, takenBytes: Number.POSITIVE_INFINITY, recentBytes: 0 };
-  #retryAtMs = Number.NEGATIVE_INFINITY;
+  /** By task. */
+  readonly #retryAtMs = new Map<string, number>();
   /** The tasks of `tend` that are under way. */
   readonly #running = new Map<string, Promise<void>>();
 
@@ -101,11 +105,9 @@ export class ElasticPool implements PoolSpace {
 
   /** Brings the file and its file system up to date. It never rejects. */
   async fit(): Promise<void> {
-    await this.#attempt(async () => {
-      if (this.#areChunksStale()) await this.#readChunks();
-      await this.#reserveBlocks();
-      await this.#resize();
-    });
+    await this.#attempt("chunks", async () => (this.#areChunksStale() ? this.#readChunks() : undefined));
+    await this.#attempt("reserve", () => this.#reserveBlocks());
+    await this.#attempt("resize", () => this.#resize());
   }
 
   async balance(): Promise<void> {
@@ -120,7 +122,6 @@ export class ElasticPool implements PoolSpace {
 
   /** Starts what is due. Its tasks do not wait for each other, because a resize waits for a commit. */
   tend(disk: Disk): void {
-    if (this.#disk.clock.monotonicMs() < this.#retryAtMs) return;
     this.#start("look", async () => {
       const image = await this.#look();
       const needsBlocks = reservationFor(image, disk) > image.reservedBytes;
@@ -129,7 +130,7 @@ export class ElasticPool implements PoolSpace {
       if (needsResize && !this.#shrinker.isCutting) this.#start("resize", () => this.#resize());
       if (this.#areChunksStale()) this.#start("chunks", () => this.#readChunks());
       if (this.isBusy) this.#shrinker.postpone();
-      else if (image.isElastic && this.#disk.isElastic() && this.#shrinker.isDue(image.reservedBytes))
+      else if (image.isElastic && this.#disk.isElastic() && this.#shrinker.isDue(image))
         this.#start("shrink", () => this.#shrinker.run());
       if (!needsBlocks && !needsResize) this.#failures.clear();
     });
@@ -142,21 +143,22 @@ export class ElasticPool implements PoolSpace {
   }
 
   #start(name: string, task: () => Promise<void>): void {
-    if (this.#running.has(name) || this.#signal.aborted) return;
+    const isPaused = this.#disk.clock.monotonicMs() < (this.#retryAtMs.get(name) ?? Number.NEGATIVE_INFINITY);
+    if (isPaused || this.#running.has(name) || this.#signal.aborted) return;
     this.#running.set(
       name,
-      this.#attempt(task).finally(() => this.#running.delete(name)),
+      this.#attempt(name, task).finally(() => this.#running.delete(name)),
     );
   }
 
-  async #attempt(task: () => Promise<void>): Promise<void> {
+  async #attempt(name: string, task: () => Promise<void>): Promise<void> {
     try {
       await task();
     } catch (error) {
       // A new pool has no files yet. Its holder reports one that is gone or read-only.
       if (fieldOf(error, "code") === "ENOENT") return;
       if (!/read-only file system/i.test(messageOf(error))) this.#failures.record(error);
-      this.#retryAtMs = this.#disk.clock.monotonicMs() + retryMs;
+      this.#retryAtMs.set(name, this.#disk.clock.monotonicMs() + retryMs);
     }
   }
 
@@ -166,8 +168,8 @@ export class ElasticPool implements PoolSpace {
     const takenBytes = allocation?.dataBytes ?? sizeBytes - (await this.#image.meter.space()).freeBytes;
     const atMs = this.#disk.clock.monotonicMs();
     const last = this.#written;
-    const recentBytes =
-      last.recentBytes / 2 ** ((atMs - last.atMs) / 1_000) + Math.max(0, takenBytes - last.takenBytes);
+    const addedBytes = Math.max(0, takenBytes - Math.max(last.takenBytes, this.#shrinker.explainedBytes));
+    const recentBytes = last.recentBytes / 2 ** ((atMs - last.atMs) / 1_000) + addedBytes;
     this.#written = { atMs, takenBytes, recentBytes };
     // A node that has just started may not know its cluster's version yet.
     this.#isElastic ||= allocation !== undefined && (isSparse || this.#disk.isElastic());
@@ -212,7 +214,7 @@ export class ElasticPool implements PoolSpace {
     try {
       await this.#image.resize(size);
     } catch (error) {
-      if (!messageOf(error).includes("No space left")) throw error;
+      if (!isLackOfRoom(error)) throw error;
       // A chunk was further on than estimated, and the disk may be about to fill.
       await this.#image.commit();
       await this.#readChunks();
@@ -221,9 +223,15 @@ export class ElasticPool implements PoolSpace {
   }
 
   #areChunksStale(): boolean {
-    if (this.#disk.clock.monotonicMs() < this.#chunksAtMs + chunksEveryMs) return false;
-    const knownBytes = bytesOf(this.#image.chunks);
-    return (this.#image.meter.allocation()?.chunkBytes ?? knownBytes) !== knownBytes;
+    const nowMs = this.#disk.clock.monotonicMs();
+    const allocatedBytes = this.#image.meter.allocation()?.chunkBytes;
+    if (allocatedBytes === undefined) return false;
+    const differs = allocatedBytes !== bytesOf(this.#image.chunks);
+    if (differs) this.#differedAtMs = nowMs;
+    // One commit may delete a chunk and make another of the same size.
+    const isUnsettled = this.#chunksAtMs < this.#differedAtMs + rereadMs.commit;
+    const pauseMs = isUnsettled ? rereadMs.commit : rereadMs.settled;
+    return nowMs >= this.#chunksAtMs + (differs ? rereadMs.changed : pauseMs);
   }
 
   async #readChunks(): Promise<void> {

@@ -1,11 +1,12 @@
 import { statSync } from "node:fs";
 import { open, stat } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { VolumeError } from "@revoada/pod-host/internal/volumes";
 import { Mutex } from "@revoada/utils";
 import { diskSpaceAt } from "@revoada/utils/node";
 import { bytesOf, type Chunk, chunkBytes, endOf, roundDown } from "../core/pool-size.ts";
 import { readChunks } from "./chunks.ts";
+import { canReserveBlocks } from "./machine-check.ts";
 import { type Meter, setChunkSize } from "./sysfs.ts";
 import { btrfs, run, runUntil } from "./tools.ts";
 
@@ -27,6 +28,7 @@ export class MountedImage {
   #deviceBytes = 0;
   /** ZFS accepts a reservation, and makes none. */
   #assumedBytes = 0;
+  #canReserve: boolean | undefined;
 
   constructor(file: string, target: string, device: string, meter: Meter) {
     this.#inode = statSync(file).ino;
@@ -59,8 +61,17 @@ export class MountedImage {
   /** Gives the file all blocks up to here. */
   reserve(bytes: number): Promise<void> {
     return this.#blocks.run(async () => {
-      await run("fallocate", "--length", String(bytes), this.file);
-      if ((await this.blocks()).reservedBytes < bytes) this.#assumedBytes = bytes;
+      const fill = (from: number, to: number): Promise<string> =>
+        run("fallocate", "--offset", String(from), "--length", String(to - from), this.file);
+      const lacksBlocks = async (): Promise<boolean> => (await this.blocks()).reservedBytes < bytes;
+      // XFS and ZFS want as much free room as a call names, also where the file has its blocks.
+      let from = (await this.blocks()).reservedBytes;
+      if (from < bytes) await fill(from, bytes);
+      if (!(await lacksBlocks())) return;
+      this.#canReserve ??= await canReserveBlocks(dirname(this.file));
+      if (this.#canReserve === false) this.#assumedBytes = bytes;
+      // Btrfs has written beyond the reserved blocks, or a trim has made holes.
+      for (; from > 0 && (await lacksBlocks()); from -= chunkBytes) await fill(Math.max(0, from - chunkBytes), from);
     });
   }
 

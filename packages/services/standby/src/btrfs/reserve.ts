@@ -6,10 +6,10 @@
  */
 import { mkdir, readdir, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { fieldOf, ignore, messageOf, Mutex, unlessMissing } from "@revoada/utils";
+import { ignore, Mutex, unlessMissing } from "@revoada/utils";
 import { headroomBytes, mebibyte } from "../core/space.ts";
 import type { OwnSpace } from "./sysfs.ts";
-import { btrfs } from "./tools.ts";
+import { btrfs, isLackOfRoom } from "./tools.ts";
 
 const files = Array.from({ length: 16 }, (_, index) => `file-${index}`);
 const fileBytes = 128 * 1024;
@@ -20,10 +20,6 @@ const linkTarget = "x".repeat(3_800);
 const leastRoomBytes = 8 * mebibyte;
 /** Bounds the growth of a pool whose running program takes what is given up. */
 const maxExtensions = 4;
-
-function isLackOfRoom(error: unknown): boolean {
-  return fieldOf(error, "code") === "ENOSPC" || messageOf(error).includes("No space left");
-}
 
 export class Reserve {
   readonly #root: string;

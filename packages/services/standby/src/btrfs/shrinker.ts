@@ -1,10 +1,20 @@
 import type { Clock, Logger } from "@revoada/fabric";
-import { bytesOf, endOf, type Layout, nextShrink, nextTrim, type Shrink } from "../core/pool-size.ts";
+import { dayMs } from "@revoada/utils";
+import {
+  bytesOf,
+  chunkBytes,
+  endOf,
+  type Image,
+  type Layout,
+  nextShrink,
+  nextTrim,
+  type Shrink,
+} from "../core/pool-size.ts";
 import type { MountedImage } from "./mounted-image.ts";
 
 /** A pool shrinks once it has not been busy for this long. */
 const quietMs = 15_000;
-const maxPauseMs = 4 * 3_600_000;
+const calmMs = 4 * 3_600_000;
 /** A move may add a chunk before it frees one. */
 const maxStepsWithoutGain = 6;
 
@@ -24,7 +34,7 @@ class Pause {
   }
 
   begin(nowMs: number): void {
-    this.#lengthMs = nowMs > this.#endMs + maxPauseMs ? quietMs : Math.min(3 * this.#lengthMs, maxPauseMs);
+    this.#lengthMs = nowMs > this.#endMs + calmMs ? quietMs : Math.min(3 * this.#lengthMs, 7 * dayMs);
     this.#endMs = nowMs + this.#lengthMs;
   }
 }
@@ -33,6 +43,8 @@ class Pause {
 export class Shrinker {
   /** True while the file system is smaller than it should be. */
   isCutting = false;
+  /** Data up to this size is no sign of a program's writes. Btrfs holds the blocks of a chunk twice while it moves them. */
+  explainedBytes = 0;
   readonly #image: MountedImage;
   readonly #host: ShrinkerHost;
   readonly #afterTrim = new Pause();
@@ -57,10 +69,10 @@ export class Shrinker {
     this.#run.abort();
   }
 
-  isDue(reservedBytes: number): boolean {
+  isDue(image: Pick<Image, "reservedBytes" | "sizeBytes">): boolean {
     const nowMs = this.#host.clock.monotonicMs();
     if (nowMs < this.#busyAtMs + quietMs || !this.#afterFailure.isOver(nowMs)) return false;
-    return this.#next(this.#layoutOf(reservedBytes)) !== undefined;
+    return this.#next(this.#layoutOf(image)) !== undefined;
   }
 
   /** Takes steps until none is left. A pool that cannot shrink only stays large, so it never rejects. */
@@ -71,8 +83,9 @@ export class Shrinker {
     try {
       if (await this.#takeSteps(signal)) return;
     } catch (error) {
-      if (signal.aborted) return;
-      logger.info("cannot shrink a pool", { error });
+      if (!signal.aborted) logger.info("cannot shrink a pool", { error });
+    } finally {
+      this.explainedBytes = 0;
     }
     this.#afterFailure.begin(clock.monotonicMs());
   }
@@ -86,7 +99,7 @@ export class Shrinker {
         await this.#image.commit();
         await this.#image.readChunks();
         const { chunks } = this.#image;
-        const layout = this.#layoutOf((await this.#image.blocks()).reservedBytes);
+        const layout = this.#layoutOf({ ...(await this.#image.blocks()), sizeBytes: await this.#image.sizeBytes() });
         // A trim moves chunks up on purpose.
         const step = hasTrimmed ? nextTrim(layout) : this.#next(layout);
         if (step === undefined) return true;
@@ -95,6 +108,9 @@ export class Shrinker {
         if (bytes < leastBytes) stale = 0;
         leastBytes = Math.min(leastBytes, bytes);
         signal.throwIfAborted();
+        const isMoving = step.type !== "cut" || step.toBytes < endOf(chunks);
+        const largestBytes = Math.max(...chunks.map((chunk) => chunk.bytes));
+        this.explainedBytes = isMoving ? layout.dataBytes + Math.min(layout.dataBytes, 2 * largestBytes) : 0;
         await this.#take(step, signal);
       }
       return false;
@@ -103,9 +119,10 @@ export class Shrinker {
     }
   }
 
-  #layoutOf(reservedBytes: number): Layout {
+  #layoutOf({ reservedBytes, sizeBytes }: Pick<Image, "reservedBytes" | "sizeBytes">): Layout {
     const { dataBytes = reservedBytes, metadataBytes = 0 } = this.#image.meter.allocation() ?? {};
-    return { chunks: this.#image.chunks, dataBytes, metadataBytes, reservedBytes };
+    const newChunkBytes = Math.max(chunkBytes, Math.min(this.#image.meter.maxChunkBytes(), sizeBytes / 10));
+    return { chunks: this.#image.chunks, dataBytes, metadataBytes, reservedBytes, newChunkBytes };
   }
 
   #next(layout: Layout): Shrink | undefined {

@@ -63,6 +63,8 @@ export type OwnSpace = Omit<Space, "reservedBytes" | "spareBytes">;
 export interface Meter {
   readonly uuid: string | undefined;
   space(): Promise<OwnSpace>;
+  /** The largest chunk of data that it would make. */
+  maxChunkBytes(): number;
   /** The size of all chunks, and what is in them or about to be. Undefined if sysfs is hidden. */
   allocation(): { readonly chunkBytes: number; readonly dataBytes: number; readonly metadataBytes: number } | undefined;
 }
@@ -89,6 +91,10 @@ export async function meterAt(target: string): Promise<Meter> {
         metadataFreeBytes: totalBytes - dataGroupsBytes - read("system/total_bytes") - metadataBytes,
         dataGroupsFreeBytes: dataGroupsBytes - dataBytes - pendingBytes,
       };
+    },
+    maxChunkBytes() {
+      const isSettable = existsSync(join(fileSystems, uuid ?? "", "allocation/data/chunk_size"));
+      return Math.min(isSettable ? read("data/chunk_size") : 2 ** 30, 2 ** 30);
     },
     allocation() {
       if (uuid === undefined) return undefined;

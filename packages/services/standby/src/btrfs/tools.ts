@@ -50,6 +50,10 @@ export function btrfs(...words: readonly string[]): Promise<string> {
   return run("btrfs", ...words);
 }
 
+export function isLackOfRoom(error: unknown): boolean {
+  return fieldOf(error, "code") === "ENOSPC" || messageOf(error).includes("No space left");
+}
+
 /** True if a system call has met a bad block. */
 export function isDamageError(error: unknown): boolean {
   return fieldOf(error, "code") === "EIO" || fieldOf(error, "errno") === uncleanErrno;

@@ -6,6 +6,8 @@ import { parseSnapshotName } from "./snapshot-name.ts";
 /** A point of the history. Points between which nothing was written share a snapshot. */
 export interface KeptPoint extends HistoryPoint {
   readonly snapshot: string;
+  /** The size of the files at that time. Points of the last release lack it. */
+  readonly fileBytes?: number | undefined;
   /** In the record: the nodes that had it when they last answered. */
   readonly holders?: readonly string[] | undefined;
 }
@@ -45,6 +47,7 @@ const parsePlace = fieldsOf((fields) => ({
   number: fields.read("number", amount),
   atMs: fields.read("atMs", amount),
   snapshot: fields.read("snapshot", parseSnapshotName),
+  fileBytes: fields.optional("fileBytes", amount),
   holders: fields.optional("holders", listOf(text)),
 }));
 

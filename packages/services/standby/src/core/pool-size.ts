@@ -104,6 +104,8 @@ export interface Layout {
   readonly chunks: readonly Chunk[];
   readonly dataBytes: number;
   readonly metadataBytes: number;
+  /** The size that a new chunk may have. */
+  readonly newChunkBytes: number;
   readonly reservedBytes: number;
 }
 
@@ -126,16 +128,16 @@ export function bytesOf(chunks: readonly Chunk[]): number {
 }
 
 /** The next step that frees much. */
-export function nextShrink({ chunks, dataBytes, reservedBytes }: Layout): Shrink | undefined {
+export function nextShrink({ chunks, dataBytes, reservedBytes, newChunkBytes }: Layout): Shrink | undefined {
   const tailBytes = reservedBytes - endOf(chunks);
   // The time of a cut grows with what it frees, so it leaves the program as much.
   if (tailBytes >= 2 * chunkBytes)
     return { type: "cut", toBytes: roundUp(reservedBytes - Math.min(tailBytes / 2, 16 * chunkBytes)) };
   const groupBytes = bytesOf(chunks.filter(({ isData }) => isData));
   // Btrfs keeps small, medium and large extents in chunks of their own.
-  if (groupBytes - dataBytes >= Math.max(3 * chunkBytes, dataBytes / 5))
+  if (groupBytes - dataBytes >= Math.max(3 * newChunkBytes, dataBytes / 5))
     return { type: "pack", percent: Math.floor((100 * dataBytes) / groupBytes) + 1 };
-  const hasGap = chunks.some(({ startBytes }, at) => startBytes - endOf(chunks.slice(at - 1, at)) >= chunkBytes);
+  const hasGap = chunks.some(({ startBytes }, at) => startBytes - endOf(chunks.slice(at - 1, at)) >= newChunkBytes);
   const last = chunks.at(-1);
   return hasGap && last !== undefined ? { type: "move", chunk: last } : undefined;
 }

@@ -85,11 +85,12 @@ export function maySpareSnapshots(before: Fill, now: Fill, sizeBytes: number): b
 
 /** The use of a pool above which its older points give way. It falls as the disk fills, but a small history never pays for another app's files. */
 export function historyLimitFor(
-  { spareBytes }: Space,
+  { spareBytes, reservedBytes, usedBytes }: Space,
   volume: { readonly fileBytes: number; readonly sizeBytes: number; readonly setAsideCount: number },
 ): number {
   const { fileBytes, sizeBytes, setAsideCount } = volume;
-  const allowedBytes = (2 + setAsideCount) * fileBytes + 1_024 * mebibyte + Math.max(0, spareBytes) / 4;
+  const roomBytes = spareBytes + reservedBytes - usedBytes;
+  const allowedBytes = (2 + setAsideCount) * fileBytes + 1_024 * mebibyte + roomBytes / 4;
   return Math.min(allowedBytes, maxPoolBytesFor(sizeBytes, setAsideCount) - sizeBytes - 2_048 * mebibyte);
 }
 

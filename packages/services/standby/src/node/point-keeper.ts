@@ -68,6 +68,11 @@ export class PointKeeper {
     return this.snapshots.some((name) => this.#context.store.state.snapshots.includes(name));
   }
 
+  /** The largest size that the files had at a point. */
+  get largestBytes(): number {
+    return Math.max(0, ...this.wanted.map(({ fileBytes = sizeOfClaim(this.#context) }) => fileBytes));
+  }
+
   report(): HistoryReport {
     const { record, store } = this.#context;
     const report = historyReportOf(record(), store.state);
@@ -91,7 +96,9 @@ export class PointKeeper {
   async add(snapshot: string, { reason, note }: PointCause, atMs: number): Promise<KeptPoint> {
     const { record, store, node } = this.#context;
     const { lastNumber, points } = nextLedger(record(), store.state.ledger);
-    const point = { number: lastNumber + 1, atMs: Math.floor(atMs), reason, note, snapshot, holders: undefined };
+    const fileBytes = this.#owner.fileBytes() ?? (await store.pool.space()).usedBytes;
+    const place = { number: lastNumber + 1, atMs: Math.floor(atMs), snapshot, fileBytes, holders: undefined };
+    const point = { ...place, reason, note };
     await store.update({ ledger: { lastNumber: point.number, points: [...points, point] } });
     node.tellController(record().id);
     return point;
@@ -149,7 +156,8 @@ export class PointKeeper {
     if (!this.mayGiveWay({ sparesLast: true })) return undefined;
     const space = await store.pool.space();
     const limitBytes = historyLimitFor(space, {
-      fileBytes: this.#owner.fileBytes() ?? space.usedBytes,
+      // Deleting files must not end the points that would bring them back.
+      fileBytes: Math.max(this.#owner.fileBytes() ?? space.usedBytes, this.largestBytes),
       sizeBytes: sizeOfClaim(this.#context),
       setAsideCount: store.contents.setAside.length,
     });

@@ -45,10 +45,14 @@ export class PoolLimit {
   async forFiles(space: Space, files: { readonly measuredBytes: number; readonly mostBytes: number }): Promise<Space> {
     const sizeBytes = sizeOfClaim(this.#context);
     if (sizeBytes >= noLimitBytes) return this.#apply(space, Number.POSITIVE_INFINITY);
-    const formerBytes = this.#limit.sizeBytes === sizeBytes ? this.#limit.bytes : sizeBytes + 3 * headroomBytes;
+    const firstBytes = sizeBytes + 3 * headroomBytes;
+    const formerBytes = this.#limit.sizeBytes === sizeBytes ? this.#limit.bytes : firstBytes;
     if (files.measuredBytes > sizeBytes) return this.#apply(space, formerBytes, "the files exceed the claim");
-    const wantedBytes = Math.max(0, sizeBytes - files.mostBytes) + 2 * headroomBytes;
-    return this.#apply(space, limitFor(space, formerBytes, wantedBytes));
+    const roomFor = (fileBytes: number): number => Math.max(0, sizeBytes - fileBytes) + 2 * headroomBytes;
+    // The files must not inherit the room of a history that has gone.
+    const freshBytes = limitFor(space, firstBytes, roomFor(files.measuredBytes));
+    const keptBytes = formerBytes > freshBytes + 2 * headroomBytes ? freshBytes : formerBytes;
+    return this.#apply(space, limitFor(space, keptBytes, roomFor(files.mostBytes)));
   }
 
   /**

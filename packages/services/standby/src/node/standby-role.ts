@@ -1,6 +1,7 @@
 import { isFabricError, type Metrics } from "@revoada/fabric";
 import { VolumeError } from "@revoada/pod-host/internal/volumes";
 import { dayMs, mapAsync, Notifier } from "@revoada/utils";
+import { isLackOfRoom } from "../btrfs/tools.ts";
 import { lastNumberOf } from "../core/history.ts";
 import { standbyOn } from "../core/record.ts";
 import type { Report } from "../core/report.ts";
@@ -200,7 +201,8 @@ export class StandbyRole implements Role {
       await store.pool.receive(snapshot, this.#counted(chunks, node.metrics), signal);
       this.#badStreams = 0;
     } catch (error) {
-      if (isFabricError(error, "VOLUME_COPY_FAILED")) this.#badStreams += 1;
+      // A full copy would need even more room.
+      if (isFabricError(error, "VOLUME_COPY_FAILED") && !isLackOfRoom(error)) this.#badStreams += 1;
       throw error;
     } finally {
       this.#receivedBytes = undefined;

@@ -76,8 +76,9 @@ export class StandbySpace {
     if (isFull) this.#budget.spend();
     const space = await this.#limit.forCopies(this.#originalBytes);
     // Each attempt would fill the disk, and end the history for nothing.
-    if (Math.min(fileBytes, usedBytes ?? 0) > space.usedBytes + space.freeBytes + space.spareBytes + 128 * mebibyte)
-      throw new VolumeError("VOLUME_COPY_FAILED", "its disk lacks room for the files");
+    const roomBytes = space.freeBytes + space.spareBytes + (isFull ? 0 : space.usedBytes);
+    if (Math.min(fileBytes, usedBytes ?? 0) > roomBytes + 128 * mebibyte)
+      throw new VolumeError("VOLUME_REFUSED", "its disk lacks room for the files");
     const mostBytes = usedBytes === undefined ? this.#context.record().sizeBytes : Math.max(fileBytes, usedBytes);
     let leftBytes = isFull ? Number.POSITIVE_INFINITY : 1.1 * mostBytes + 64 * mebibyte;
     let uncheckedBytes = 0;
@@ -99,7 +100,7 @@ export class StandbySpace {
     const points = this.#points;
     for (let lack = await this.reserve(); lack !== undefined; lack = await this.reserve()) {
       if (points?.giveWay(lack, { sparesLast: false }) !== true)
-        throw new VolumeError("VOLUME_COPY_FAILED", `its pool is full, and cannot grow: ${lack}`);
+        throw new VolumeError("VOLUME_REFUSED", `its pool is full, and cannot grow: ${lack}`);
       await store.exclusively(() => points.prune());
       await store.pool.reclaim();
     }
