@@ -124,7 +124,7 @@ test.skipIf(!canRun)(
     await old.read();
     await old.createLive(1, {}, signal);
     for (const number of [1, 2, 3]) {
-      shell(old.pathOf(1), `head -c 6M /dev/urandom >file-${number}`);
+      shell(old.pathOf(1), `head -c 3M /dev/urandom >file-${number}`);
       await old.snapshot(1, snapshot(number));
     }
     await copy(old, standby, snapshot(2));

@@ -145,7 +145,8 @@ export function nextShrink({ chunks, dataBytes, reservedBytes, newChunkBytes }: 
 /** The next step that frees the rest. It leaves the program little room for a moment, and a busy one soon undoes it, so it is taken seldom. */
 export function nextTrim({ chunks, dataBytes, metadataBytes, reservedBytes }: Layout): Shrink | undefined {
   const tidyBytes = Math.max(leastResizeBytes, roundUp(endOf(chunks) + marginBytes));
-  if (dataBytes + metadataBytes <= leastResizeBytes / 2 && tidyBytes >= leastResizeBytes + 2 * marginBytes) {
+  // Btrfs empties a chunk only if the others and one new chunk can take its blocks, and a new one then has 16 MiB.
+  if (Math.max(dataBytes, metadataBytes) <= 12 * mebibyte && tidyBytes >= leastResizeBytes + 2 * marginBytes) {
     // Btrfs makes small chunks only while its file system is small. A large chunk would leave no place for them.
     const chunk = chunks.find(({ startBytes, bytes }) => startBytes < leastResizeBytes && bytes > marginBytes);
     return chunk === undefined ? { type: "cut", toBytes: leastResizeBytes } : { type: "move", chunk };
