@@ -95,11 +95,11 @@ export function parseStandbySettings(parameters: unknown): StandbySettings {
   const fields = new FieldReader(parameters ?? {}, "parameters");
   const copies = fields.optional("copies", parseCopies) ?? 1;
   const maxLossMs = fields.optional("maxLoss", parseDurationMs) ?? 0;
-  const isAdjustable = fields.optional("adjustable", parseSwitch) ?? false;
+  const adjustable = fields.optional("adjustable", parseSwitch) ?? false;
   // A claim cannot choose its interval, so that follows its maxLoss.
-  const usualMs = isAdjustable && maxLossMs > 0 && maxLossMs < 60_000 ? 3_000 : 10_000;
+  const usualMs = adjustable && maxLossMs > 0 && maxLossMs < 60_000 ? 3_000 : 10_000;
   const intervalMs = fields.optional("interval", parseDurationMs) ?? usualMs;
-  if (isAdjustable) fields.optional("limit", parseLimitBytes);
+  if (adjustable) fields.optional("limit", parseLimitBytes);
   const history = fields.optional("history", parseHistoryTiers);
   fields.finish();
   if (copies === 0 && maxLossMs > 0)
