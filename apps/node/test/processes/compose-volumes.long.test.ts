@@ -73,6 +73,27 @@ describe.skipIf(!canRun)("the volume of a Compose project", { timeout: 240_000 }
     await sh("revoada compose history; revoada compose down --purge --yes");
   });
 
+  test("of an earlier class of Compose loses the default size, and changes its max-loss without a restart", async () => {
+    const { sh, write, pods } = project("earlier");
+    write({ web: server(":", stored) }, top);
+    const earlier = {
+      apiVersion: "storage.k8s.io/v1",
+      kind: "StorageClass",
+      metadata: { name: "compose-standby-60s" },
+      provisioner: "revoada.dev/standby",
+      parameters: { copies: "1", interval: "10s", maxLoss: "60s" },
+    };
+    await sh(
+      `echo '${JSON.stringify(earlier)}' | k apply -f -; revoada compose up --storage-class compose-standby-60s`,
+    );
+    const before = await pods();
+    await sh("revoada compose up --storage-class none --max-loss 5m");
+    expect(JSON.parse(await sh(parameters))).toMatchObject({ adjustable: "true", maxLoss: "300s" });
+    expect(await sh("revoada volume ls")).toMatch(/^earlier\/data .* no limit/m);
+    expect(await pods()).toEqual(before);
+    await sh("revoada compose down --purge --yes");
+  });
+
   test("is converted although the command and then the daemon are killed", async () => {
     const { sh, start, write } = project("killed");
     write({ web: server(":", stored) }, top);
