@@ -199,7 +199,7 @@ export class Scenario {
     const world = this.#world;
     const machine = this.#writer as Machine;
     const { maxLossMs } = this.#operator;
-    if (world.random.chance(0.5)) return;
+    if (maxLossMs > 0 && world.random.chance(0.5)) return;
     if (maxLossMs === 0) await this.#abandonWriter(machine);
     else {
       const { resumed } = world.totals;
@@ -220,8 +220,10 @@ export class Scenario {
     const { setAside } = this.storage;
     world.monitor.steadyPod = writerPod;
     world.network.cut([machine.name], 1);
-    if (world.random.chance(0.5)) await this.#operator.setMaxLoss(120_000);
-    await world.pass(failoverMs + world.random.below(failoverMs));
+    await world.pass(world.random.below(failoverMs));
+    await this.#operator.setMaxLoss(120_000);
+    await world.pass(failoverMs);
+    if (world.random.chance(0.5)) await this.#operator.setMaxLoss(0);
     if (world.random.chance(0.3)) await this.#operator.deleteWriter({ withClaim: false });
     world.monitor.steadyPod = undefined;
     await this.#acceptLoss();
