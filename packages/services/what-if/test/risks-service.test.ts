@@ -2,8 +2,9 @@ import { prescribedHomelab } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import { TestCluster } from "@revoada/service-kit/testing";
 import { risks } from "@revoada/what-if";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { listRisks, reportRisks, unacceptRisk } from "../src/methods.ts";
+import { StandingAnswer } from "../src/risks/standing-answer.ts";
 
 function start(): Promise<TestCluster> {
   return new TestCluster({
@@ -13,7 +14,8 @@ function start(): Promise<TestCluster> {
   }).start();
 }
 
-test("an acceptance that 0.6.0 has stored is removed once", async () => {
+test("an acceptance that 0.6.0 has stored is removed once, also without a prediction", async () => {
+  using _assessed = vi.spyOn(StandingAnswer.prototype, "get").mockResolvedValue(undefined);
   await using cluster = await start();
   const key = privateKey("risks", Buffer.from("accepted/volume/default/cache"));
   const value = Buffer.from('{"version":1,"reasons":["local-volume"]}');
@@ -21,6 +23,15 @@ test("an acceptance that 0.6.0 has stored is removed once", async () => {
   const unaccept = () => unacceptRisk.call(cluster.node("b").control, { id: "volume/default/cache" });
   expect(await unaccept()).toEqual({ id: "volume/default/cache" });
   await expect(unaccept()).rejects.toMatchObject({ code: "NODE_UNKNOWN_ID" });
+});
+
+test("the wait of a volume without maxLoss stays accepted, and says why", async () => {
+  const finding = { id: "volume/default/db", nodes: ["a"], message: "", remedy: "", reasons: [] };
+  using _assessed = vi.spyOn(StandingAnswer.prototype, "get").mockResolvedValue({ nodes: ["a"], findings: [finding] });
+  await using cluster = await start();
+  const unaccept = (id: string) => unacceptRisk.call(cluster.node("b").control, { id });
+  await expect(unaccept(finding.id)).rejects.toThrow("for as long as its volume has a copy and no maxLoss");
+  await expect(unaccept("volume/default/other")).rejects.toThrow("there is no accepted risk");
 });
 
 test("a restricted worker may ask the leader, but may not list the risks", async () => {

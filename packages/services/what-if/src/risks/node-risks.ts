@@ -9,7 +9,7 @@ import {
 } from "@revoada/fabric";
 import { NodeRestrictedError } from "@revoada/fabric/internal";
 import { type RecordHost, transact } from "@revoada/service-kit";
-import { messageOf, waitAtMost } from "@revoada/utils";
+import { ignore, messageOf, waitAtMost } from "@revoada/utils";
 import type { RiskList } from "../methods.ts";
 import { type RiskAnswer, risksCall } from "./calls.ts";
 import { outgrownWarning } from "./growth.ts";
@@ -21,6 +21,8 @@ import { StandingAnswer, type StateCopy } from "./standing-answer.ts";
 
 /** What the way to the leader and back may add to a wait. */
 const marginMs = 300;
+/** A slow prediction must not hold up the removal of an acceptance. */
+const unacceptWaitMs = 5_000;
 
 /** One node's access to the risks. The leader assesses them, and the others ask it. */
 export class NodeRisks {
@@ -73,6 +75,14 @@ export class NodeRisks {
 
   async unaccept(id: string, signal: AbortSignal): Promise<Pick<Risk, "id">> {
     this.#requireFullRights("accept risks");
+    const answer = await this.#ask({ waitMs: unacceptWaitMs, afterLeave: false }).catch(
+      ignore("an acceptance can be removed without a prediction"),
+    );
+    if (answer?.reasons?.some((one) => one.id === id && one.reasons.length === 0) === true)
+      throw new FabricError(
+        "FABRIC_INVALID_VALUE",
+        `the risk ${JSON.stringify(id)} counts as accepted for as long as its volume has a copy and no maxLoss: see revoada risk list`,
+      );
     const record = acceptanceRecords.at(id);
     const wasAccepted = await transact(this.#recordHost(signal), async (transaction) => {
       if ((await transaction.get(record)) === undefined) return false;
