@@ -1,7 +1,9 @@
 import { closeSync, mkdirSync, openSync, writeFileSync } from "node:fs";
-import { messageOf } from "@revoada/utils";
-import { describe, expect, test } from "vitest";
+import { VolumeError } from "@revoada/pod-host/internal/volumes";
+import { dayMs, messageOf } from "@revoada/utils";
+import { describe, expect, test, vi } from "vitest";
 import type { Pool } from "../src/node/pool.ts";
+import { holderPair } from "./holder-pair.ts";
 import { canRun, copy, machine, shell, signal } from "./real-pools.ts";
 import { snapshot } from "./situations.ts";
 
@@ -72,6 +74,24 @@ describe.skipIf(!canRun)("a file that cannot be sent", { timeout: 60_000 }, () =
     expect(await copyAgain()).toBeUndefined();
     shell(a.pathOf(1), "find . -type f -delete");
     expect([await copyAgain(), await copyAgain()]).toEqual(["the changes have a path that is too long", undefined]);
+  });
+
+  test("because the standby refuses it, is not sent again and again", async () => {
+    const { a, b, publish } = await holderPair("touch file");
+    const receive = vi.spyOn(b.holder.store?.pool as Pool, "receive").mockImplementation(async (_name, chunks) => {
+      await Array.fromAsync(chunks);
+      throw new VolumeError("VOLUME_REFUSED", "too large");
+    });
+    shell(a.root, "head -c 8M /dev/urandom >live-1/file");
+    a.holder.users.add("pod");
+    publish({ term: 2 });
+    await a.holder.primary?.admit(async () => undefined);
+    await expect.poll(() => b.report().failure, { timeout: 30_000 }).toBe("too large");
+    expect(receive).toHaveBeenCalledTimes(2);
+    receive.mockRestore();
+    const { monotonicMs } = b.context.clock;
+    vi.spyOn(b.context.clock, "monotonicMs").mockImplementation(() => monotonicMs() + dayMs);
+    await expect.poll(() => b.report().failure, { timeout: 30_000 }).toBeUndefined();
   });
 
   test("is named by its path in the volume if it is a subvolume", async () => {

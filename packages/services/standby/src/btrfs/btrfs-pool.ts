@@ -279,7 +279,7 @@ export class BtrfsPool implements Pool {
       if (live !== undefined || setAside.length > 0) {
         if (misfit === "sectors") throw error;
         const fault = "a large extended attribute or link needs a new pool: discard the writes that are set aside";
-        throw new VolumeError("VOLUME_COPY_FAILED", fault);
+        throw new VolumeError("VOLUME_REFUSED", fault);
       }
       await this.#rebuild(misfit, state.copy === undefined ? [] : [state.copy.snapshot], signal);
       throw error;

@@ -21,6 +21,8 @@ const catchUp = { roundMs: 1_500, rounds: 5, intervalMs: 5_000 };
 /** After this many changes that could not be applied, the standby asks for all files. */
 const maxBadStreams = 3;
 const firstRetryMs = 120_000;
+/** The pace of streams that the pool keeps refusing. */
+const refusedStreams = { bytesPerMs: 100, maxPauseMs: 3_600_000 };
 
 /** Fetches a copy from the primary once in each interval, and between them the points that it lacks. */
 export class StandbyRole implements Role {
@@ -42,6 +44,8 @@ export class StandbyRole implements Role {
   #retry = { atMs: 0, pauseMs: firstRetryMs, sizeBytes: 0 };
   #receivedBytes: number | undefined;
   #badStreams = 0;
+  /** Why the pool has refused the last stream, and when the next is asked for. */
+  #refusal: { readonly error: unknown; readonly untilMs: number } | undefined;
   #moveRounds = 0;
 
   constructor(context: RoleContext) {
@@ -142,6 +146,7 @@ export class StandbyRole implements Role {
   }): Promise<void> {
     const { node, store, record, signal } = this.#context;
     const { id, since, primary } = record();
+    if (this.#refusal !== undefined && node.clock.monotonicMs() < this.#refusal.untilMs) throw this.#refusal.error;
     // A deleted file works until the next reboot, and must not count as a copy.
     if (!(await node.pools.isSound(id))) throw new VolumeError("VOLUME_COPY_FAILED", "its pool is gone or read-only");
     // A former primary may be full, and would refuse every stream.
@@ -200,13 +205,22 @@ export class StandbyRole implements Role {
     try {
       await store.pool.receive(snapshot, this.#counted(chunks, node.metrics), signal);
       this.#badStreams = 0;
+      this.#refusal = undefined;
     } catch (error) {
       // A full copy would need even more room.
       if (isFabricError(error, "VOLUME_COPY_FAILED") && !isLackOfRoom(error)) this.#badStreams += 1;
+      if (isFabricError(error, "VOLUME_REFUSED")) this.#noteRefusal(error);
       throw error;
     } finally {
       this.#receivedBytes = undefined;
     }
+  }
+
+  /** The first refusal may have led to a pool that fits. After another, only a person can help, and each attempt would write the same bytes in vain. */
+  #noteRefusal(error: unknown): void {
+    const wastedBytes = this.#refusal === undefined ? 0 : (this.#receivedBytes ?? 0);
+    const pauseMs = Math.min(refusedStreams.maxPauseMs, wastedBytes / refusedStreams.bytesPerMs);
+    this.#refusal = { error, untilMs: this.#context.node.clock.monotonicMs() + pauseMs };
   }
 
   #counted(chunks: AsyncIterable<Uint8Array>, metrics: Metrics): AsyncIterable<Uint8Array> {
