@@ -116,6 +116,7 @@ export class BackupWorld implements AsyncDisposable {
     return {
       directory: this.#claims,
       stagedMarks: join(this.directory, "node", "staged"),
+      directories: async () => [],
       reserveBytes: 0,
       agents: this.#agents(),
       whileFrozen: async (selects, work) => {
