@@ -43,7 +43,7 @@ const volumeOrders: Readonly<Record<VolumeVerb, Schema<unknown>>> = {
   "stage-path": (v) => v.object({ ...pathFields(v), id: v.string() }),
   "swap-path": (v) => v.object({ ...pathFields(v), id: v.string(), mayReplace: v.boolean() }),
   "list-directories": (v) => v.unknown(),
-  "delete-replaced": (v) => v.object({ name: v.string(), place: v.string() }),
+  "delete-replaced": (v) => v.object({ name: v.string(), place: v.string(), successor: v.optional(v.string()) }),
 };
 
 /** Rejects with `FABRIC_INVALID_VALUE` unless the order fits its verb. The handler then gets it whole, with any further fields. */

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, rmdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { silentLogger } from "@revoada/fabric";
 import { claimDirectories, volumeDirectory } from "@revoada/pod-host/internal/volumes";
@@ -6,7 +6,7 @@ import { TestCluster } from "@revoada/service-kit/testing";
 import { dayMs } from "@revoada/utils";
 import { asStandbyVolume, localVolume, refOf, valueOf } from "@revoada/workload/internal/objects";
 import type { KubernetesObject } from "@revoada/workload/objects";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { VolumeEntry } from "../src/core/manifest.ts";
 import { hasAllOf, replacementsOf, weekMs } from "../src/core/replaced.ts";
 import type { BackupHost } from "../src/host.ts";
@@ -117,6 +117,20 @@ test("the week pauses while the machine is away", async () => {
   expect(existsSync(former)).toBe(false);
 });
 
+test("the week pauses while a master cannot read the cluster", async () => {
+  const { backUp, pass, former, host, time } = await restored();
+  await backUp();
+  await pass(dayMs);
+  const list = vi.spyOn(host.objects, "list").mockRejectedValue(new Error("no quorum"));
+  await expect(pass(0)).rejects.toThrow("no quorum");
+  time.monotonicMs += weekMs;
+  list.mockRestore();
+  await pass(5.5 * dayMs);
+  expect(existsSync(former)).toBe(true);
+  await pass(dayMs / 2);
+  expect(existsSync(former)).toBe(false);
+});
+
 test("after its week, data waits for a backup that is later, still stored, and passes verification", async () => {
   const { backUp, pass, former, host } = await restored();
   const earlier = { id: "earlier", startedMs: Date.UTC(2099, 0, 1) };
@@ -168,6 +182,26 @@ test.for([
   await put(objectFor(former));
   await pass(weekMs);
   expect(existsSync(former)).toBe(true);
+});
+
+test("a replaced directory stays if its owner has linked the present one to it", async () => {
+  const { backUp, pass, former, make } = await restored();
+  const present = make("shop_data_present");
+  rmdirSync(present);
+  symlinkSync(former, present);
+  await backUp();
+  await pass(weekMs);
+  expect(existsSync(former)).toBe(true);
+});
+
+test("a claim's own directory stays although its volume has it under a former path of the data directory", async () => {
+  const { backUp, pass, put, make } = await restored();
+  const live = make("shop_data_data");
+  await put(volumeAt("/former/pods/volumes/claims/shop_data_data"));
+  await pass(0);
+  await backUp();
+  await pass(weekMs);
+  expect(existsSync(live)).toBe(true);
 });
 
 test("what the restores of 0.6.0 have left gets its week from the first look, and other directories stay", async () => {

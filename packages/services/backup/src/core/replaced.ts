@@ -1,7 +1,6 @@
 /** When the data that a restore has replaced is deleted: after a week, once a later backup of what took its place is whole. */
 import { dayMs } from "@revoada/utils";
 import { standbyIdAt } from "@revoada/workload/internal/objects";
-import { liesIn } from "./data-names.ts";
 import { entriesOf, isUnsound, type Manifest, type VolumeEntry } from "./manifest.ts";
 import type { BackupState } from "./types.ts";
 
@@ -36,10 +35,10 @@ export function isSamePlace(one: Replacement, other: Replacement): boolean {
   return one.place === other.place && (one.node === other.node || standbyIdAt(one.place) !== undefined);
 }
 
-/** Tells whether a volume or a path is the replaced data, or a part of it. */
-export function isUsedBy({ node, place }: Replacement, users: readonly VolumeEntry[]): boolean {
-  const isPool = standbyIdAt(place) !== undefined;
-  return users.some((one) => liesIn(one.path, place) && (isPool || (one.node ?? node) === node));
+/** Tells whether a volume or a path is the replaced data, or a part of it. Its name is unique, and decides alone: the data directory may have a second path. */
+export function isUsedBy({ place }: Replacement, users: readonly Pick<VolumeEntry, "path">[]): boolean {
+  const name = place.slice(place.lastIndexOf("/") + 1);
+  return users.some(({ path }) => path?.split("/").includes(name));
 }
 
 /** Compares the volumes before and after a restore of these claims. A directory that an operator has chosen is not the cluster's to delete. */

@@ -1,12 +1,11 @@
 /** Counts the weeks of the data that restores have replaced, and deletes what is due. */
 import { isFabricError } from "@revoada/fabric";
 import { ignore, memberAllows, sleep } from "@revoada/utils";
-import { standbyIdAt, standbyPlace } from "@revoada/workload/internal/objects";
+import { isPodFinished, standbyIdAt, standbyPlace } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { listAppData } from "../app-data.ts";
 import type { VolumeEntry } from "../core/manifest.ts";
 import { holdOn, isSamePlace, isUsedBy, type ReplacedData, type Replacement, weekMs } from "../core/replaced.ts";
-import { usesAny } from "../core/volumes.ts";
 import type { BackupHost } from "../host.ts";
 import type { Job } from "../job.ts";
 import { lockHolder } from "../lock.ts";
@@ -50,8 +49,12 @@ export class Expiry {
   }
 
   async look(): Promise<void> {
-    const due = (await this.track()).filter(({ keptMs }) => keptMs >= weekMs);
-    for (const entry of due) {
+    const entries = await this.track().catch((error: unknown) => {
+      // Without a quorum, this master cannot tell for how long the data's machine is away.
+      this.#begunMs.clear();
+      throw error;
+    });
+    for (const entry of entries.filter(({ keptMs }) => keptMs >= weekMs)) {
       const { id, name, node, place } = entry;
       try {
         if (!(await this.#delete(entry))) continue;
@@ -127,17 +130,19 @@ export class Expiry {
   /** Resolves with false if something still holds it. All is read anew, because an earlier deletion may have taken long. */
   async #delete(entry: ReplacedData): Promise<boolean> {
     const host = this.#host;
-    const { id, name, node, place } = entry;
+    const { id, uid, name, node, place } = entry;
     const state = await readBackupState(host.catalog);
     const { volumes, paths } = await listAppData(host, state);
     const present: readonly VolumeEntry[] = [...volumes, ...paths];
     if (holdOn(entry, state, present) !== undefined || isUsedBy(entry, present) || this.#isAway(node)) return false;
-    const pods = await listObjects<Pod>(host, "Pod");
-    if (pods.some((pod) => pod.spec.nodeName === node && usesAny(pod, [{ name: "", path: place }]))) return false;
+    const pods = (await listObjects<Pod>(host, "Pod")).filter((pod) => !isPodFinished(pod));
+    const mounted = pods.flatMap(({ spec }) => spec.volumes ?? []).flatMap(({ hostPath }) => hostPath ?? []);
+    if (isUsedBy(entry, mounted)) return false;
     const isListed = (await changeReplaced(host, (entries) => entries)).some((one) => one.id === id);
     if (!isListed || lockHolder(host)?.startsWith("restore") === true) return false;
     const pool = standbyIdAt(place);
-    if (pool === undefined) return this.#ask(node, "delete-replaced", { name, place });
+    const successor = present.find((one) => one.uid === uid && one.node === node)?.path;
+    if (pool === undefined) return this.#ask(node, "delete-replaced", { name, place, successor });
     return (await (await poolsInUse(host))?.deleteReplaced(pool, this.#signal)) === true;
   }
 }

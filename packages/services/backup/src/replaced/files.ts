@@ -16,11 +16,13 @@ export async function listDirectories({ volumes }: BackupHost): Promise<readonly
   return (await volumes?.directories()) ?? [];
 }
 
+interface DeletionOrder extends Pick<Replacement, "name" | "place"> {
+  /** Where this node has the data that took its place. */
+  readonly successor?: string | undefined;
+}
+
 /** Resolves with true once it is gone, and with false if it has to stay. The place comes from the catalog, so only what a restore can have left is deleted. */
-export async function deleteReplaced(
-  host: BackupHost,
-  { name, place }: Pick<Replacement, "name" | "place">,
-): Promise<boolean> {
+export async function deleteReplaced(host: BackupHost, { name, place, successor }: DeletionOrder): Promise<boolean> {
   const isPath = isPathName(name);
   if (isPath ? !isFormerPath(place) : dirname(place) !== volumesOf(host).directory)
     throw new BackupError("BACKUP_REFUSED", `no restore has left ${place} on node ${host.nodeName}`);
@@ -28,8 +30,11 @@ export async function deleteReplaced(
   if (!isPath && (await listDirectories(host)).find(({ path }) => path === place)?.isKept !== false) return false;
   // A path was resolved when it was set aside. A link that has appeared in it since must not be followed.
   const home = isPath ? dirname(place) : await resolvePath(dirname(place));
+  const real = join(home, basename(place));
+  // Its owner may have gone back to it with a link.
+  if (successor?.startsWith("/") && liesIn(await resolvePath(successor), real)) return false;
   const mounts = parseMountTable(await readFile("/proc/self/mountinfo", "utf8"));
-  if (mounts.some(({ path }) => liesIn(path, join(home, basename(place))))) return false;
+  if (mounts.some(({ path }) => liesIn(path, real))) return false;
   await using parent = await openDirectory(home);
   await removeTree(join(parent.path, basename(place)));
   return true;
