@@ -151,6 +151,11 @@ describe.for(["namespace", "claim"])("the restore of a %s", (scope) => {
     expect(flags).toMatchObject({ "max-loss": "none", "storage-class": "local-path" });
   });
 
+  test("into a local volume does not turn a claim's request into a size, which a later conversion would enforce", () => {
+    const { flags } = restore(adjustable("1Gi"), adjustable("1Gi"), { classes: { "*": "local-path" } });
+    expect(flags).toMatchObject({ size: "1Gi", "storage-class": "local-path" });
+  });
+
   test("makes a local volume a standby volume", () => {
     const local = project("1Gi", "local-path");
     const { volume, flags } = restore(local, local, { classes: { "shop/data": "compose-standby-60s" } });

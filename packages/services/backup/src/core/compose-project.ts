@@ -4,6 +4,7 @@ import {
   type ConfigMap,
   earlierComposeMaxLoss,
   type Job,
+  localClass,
   maxLossAnnotation,
   type PersistentVolumeClaim,
   sizeLimitAnnotation,
@@ -103,13 +104,15 @@ function prefixesOf(record: ConfigMap, claim: string): readonly string[] {
   );
 }
 
+const requestOf = ({ spec }: PersistentVolumeClaim): string => String(spec?.resources?.requests?.["storage"]);
+
 /** The settings under which `up` leaves a claim as it is. A volume has a claim of its own only while it has one of them. */
 function settingsOf(claim: PersistentVolumeClaim): Readonly<Record<string, string>> {
   const className = storageClassRef(claim).name;
   const { [sizeLimitAnnotation]: limit = "none", [maxLossAnnotation]: maxLoss = "none" } =
     claim.metadata.annotations ?? {};
   if (className === composeClass) return { size: limit, "max-loss": maxLoss, "storage-class": className };
-  const size = String(claim.spec?.resources?.requests?.["storage"]);
+  const size = requestOf(claim);
   const seconds = earlierComposeMaxLoss(className);
   if (seconds === undefined) return { size, "max-loss": "none", history: "none", "storage-class": className };
   if (seconds > 0) return { size, "max-loss": `${seconds}s`, "storage-class": "none" };
@@ -130,8 +133,10 @@ export function withClaimSettings(
     const old = former.get(name);
     if (old === undefined || claim.metadata.labels?.[projectLabel] !== record.metadata.namespace) return [];
     const isSameClass = storageClassRef(claim).name === storageClassRef(old).name;
+    // The request of a local claim limits nothing. As a size, it would once the claim gets a copy again.
+    const needsNoSize = storageClassRef(claim).name === localClass && requestOf(claim) === requestOf(old);
     const changed = Object.entries(settingsOf(claim)).filter(
-      ([key, value]) => !isSameClass || value !== settingsOf(old)[key],
+      ([key, value]) => (!isSameClass || value !== settingsOf(old)[key]) && !(key === "size" && needsNoSize),
     );
     const keepsOwnClaim = changed.length > 0 && storageClassRef(claim).name === composeClass;
     const settings = keepsOwnClaim ? [...changed, ["storage-class", composeClass] as const] : changed;
