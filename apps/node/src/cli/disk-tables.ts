@@ -23,7 +23,7 @@ function subjectOf({ kind, source, pool }: Removable): string {
   if (kind === "failover")
     return `writes to ${source} that were set aside${pool === undefined ? "" : ", in a former pool"}`;
   if (kind === "restore") return `what a restore replaced of ${source}`;
-  if (kind === "deletion") return `deleted volumes in ${source}`;
+  if (kind === "deletion") return `deleted volumes of the project ${source}`;
   return `a ${pool === undefined ? "directory" : "pool"}${source === undefined ? "" : ` of ${source}`} that nothing uses`;
 }
 

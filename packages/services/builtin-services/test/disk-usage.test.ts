@@ -8,7 +8,7 @@ import type { PoolUsage } from "@revoada/pod-host/internal/keys";
 import { defineService } from "@revoada/service-kit";
 import { TestCluster } from "@revoada/service-kit/testing";
 import { dayMs } from "@revoada/utils";
-import { localVolume, resumeAfterAnnotation } from "@revoada/workload/internal/objects";
+import { asStandbyVolume, localVolume, resumeAfterAnnotation } from "@revoada/workload/internal/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { DirectorySizes } from "../src/disk-usage/directory-sizes.ts";
 import type { Facts } from "../src/disk-usage/facts.ts";
@@ -121,7 +121,7 @@ test("set-aside writes and deleted volumes are no data, and each has its command
   );
   expect(apps[0]).toMatchObject({ dataBytes: 300, setAsideBytes: 209 });
   expect(removable).toMatchObject([
-    { kind: "deletion", bytes: 200, goesInMs: 6 * dayMs, command: "revoada compose -p shop discard" },
+    { kind: "deletion", source: "shop", bytes: 200, goesInMs: 6 * dayMs, command: "revoada compose -p shop discard" },
     { kind: "failover", bytes: 9, nodes: ["b"], command: "revoada volume discard shop/data" },
   ]);
 });
@@ -134,6 +134,9 @@ test("a directory gets a command only if nothing can still need it", () => {
   expect(summaryOf({ paths: [directory("staged", 5, true), { path: "/own", bytes: 5 }] }).removable).toEqual([]);
   expect(summaryOf({ paths }, {}, { held: new Set(["default/data"]) }).removable).toEqual([]);
   expect(summaryOf({ paths, pools: [pool({ seed: paths[0]?.path })] }).removable).toEqual([]);
+  const filling = { id: "new", primary: "a", seed: paths[0]?.path };
+  const volumes = facts.volumes.map((one) => asStandbyVolume(one, filling));
+  expect(summaryOf({ paths }, {}, { volumes }).removable).toEqual([]);
   expect(summaryOf({ paths }, {}, { isStale: true }).removable).toMatchObject([{ command: undefined }]);
 });
 

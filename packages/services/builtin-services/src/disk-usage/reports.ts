@@ -40,7 +40,7 @@ export interface MachineUsage extends NamedAmounts {
 export interface Removable {
   readonly kind: "failover" | "restore" | "deletion" | "unused";
   readonly app: string;
-  /** The claim or path that it comes from, if that is known. */
+  /** The claim, path or Compose project that it comes from, if that is known. */
   readonly source?: string | undefined;
   /** Its id, if it is a whole pool. */
   readonly pool?: string | undefined;

@@ -9,6 +9,7 @@ import {
   type PersistentVolume,
   placeOfVolume,
   resumeAfterAnnotation,
+  seedOf,
   standbyPlace,
   timeOf,
 } from "@revoada/workload/internal/objects";
@@ -74,13 +75,14 @@ function claimShares(
   // An empty directory takes one block.
   if (endsMs.length === 0 && setAsideBytes <= 4_096) return [{ app, dataBytes: bytes }];
   const goesInMs = endsMs.length === 0 ? undefined : Math.max(0, Math.max(...endsMs) - facts.nowMs);
+  // It deletes those in all claims of the project.
   const command = `revoada compose -p ${shellWord(namespace)} discard`;
   return [
     {
       app,
       dataBytes: bytes - setAsideBytes,
       setAsideBytes,
-      removable: { kind: "deletion", source: claim, goesInMs, command },
+      removable: { kind: "deletion", source: namespace, goesInMs, command },
     },
   ];
 }
@@ -118,7 +120,8 @@ function pathShares(scene: Scene, measured: PathUsage): readonly Share[] {
   const { node, facts, owners } = scene;
   const { path, bytes, provisioned } = measured;
   const volume = facts.volumes.find((one) => {
-    const place = placeOfVolume(one) ?? "";
+    // A volume that is being converted has its files only in its seed.
+    const place = seedOf(one) ?? placeOfVolume(one) ?? "";
     // An operator's volume may name a part of a provisioned directory, and the data directory may have had another path.
     return provisioned === undefined
       ? place === path && nodeOfVolume(one) === node
