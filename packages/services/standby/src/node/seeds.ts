@@ -29,7 +29,11 @@ export function localSeeds(host: VolumeNode): Seeds {
     async release(directory) {
       if (!isProvisioned(directory)) return;
       const isNamed = (await volumes()).some((one) => placeOfVolume(one)?.split("/").includes(basename(directory)));
-      if (!isNamed) await removeTree(directory);
+      if (isNamed) return;
+      // A mount or an immutable file in it must not hold up the volume. `revoada df` lists what is left.
+      await removeTree(directory).catch((error: unknown) =>
+        host.logger.warn("failed to delete the former directory of a converted claim", { directory, error }),
+      );
     },
   };
 }
