@@ -14,10 +14,12 @@ import { note, warn } from "../api/caller.ts";
 import { refusal } from "../api/errors.ts";
 import type { ProjectApi } from "../api/project-api.ts";
 
+type Patience = Readonly<Record<Exclude<RequestState["phase"], "refused">, number>>;
+
 const kind = "PersistentVolumeClaim";
 const wishKeys = [sizeLimitAnnotation, maxLossAnnotation];
 /** How long a request may stay in a phase. The first outlasts an election, and the second the measuring of the files. */
-const patienceMs = { asked: 20_000, checking: 300_000, copying: dayMs } as const;
+const usualPatienceMs: Patience = { asked: 20_000, checking: 300_000, copying: dayMs };
 
 function annotate(api: ProjectApi, name: string, annotations: Readonly<Record<string, string>>): Promise<void> {
   return api.amend({ apiVersion: "v1", kind, metadata: { name, annotations } }, "requests");
@@ -32,11 +34,17 @@ export function ask(api: ProjectApi, name: string, className?: string): Promise<
   });
 }
 
-/** Resolves with the reason if the request is refused, or gets no answer. `onCopying` is called while no pod can start on the claim. */
+interface AnswerOptions {
+  /** Called while no pod can start on the claim. */
+  readonly onCopying?: () => Promise<void>;
+  readonly patienceMs?: Patience;
+}
+
+/** Resolves with the reason if the request is refused, or gets no answer. */
 export async function awaitAnswer(
   api: ProjectApi,
   name: string,
-  onCopying?: () => Promise<void>,
+  { onCopying, patienceMs = usualPatienceMs }: AnswerOptions = {},
 ): Promise<string | undefined> {
   const read = async (): Promise<{ readonly state: RequestState | undefined }> => {
     const claim = await api.get<PersistentVolumeClaim>(kind, name);
@@ -76,7 +84,8 @@ export async function adjust(
   await api.apply(claim);
   if (wishOf(claim) === wishOf(live) && requestStateOf(live) === undefined) return;
   await ask(api, name);
-  const why = await awaitAnswer(api, name);
+  // The leader starts as soon as the claim changes, so `asked` may have overwritten its `checking`.
+  const why = await awaitAnswer(api, name, { patienceMs: { ...usualPatienceMs, asked: usualPatienceMs.checking } });
   if (why === undefined) return note(api.caller, `claim ${name}: ${describeWish(claim)}`);
   const size = annotations?.[sizeLimitAnnotation];
   if (requestStateOf(live)?.phase === "refused" && size !== undefined && size === earlier[sizeLimitAnnotation])

@@ -91,10 +91,11 @@ async function convert(
   const { claim: name, obstacle } = conversion;
   if (obstacle !== undefined) return obstacle;
   await ask(api, name, ownClass.metadata.name);
-  const why = await awaitAnswer(api, name, async () => {
+  const onCopying = async (): Promise<void> => {
     note(api.caller, `claim ${name}: moving its files into a standby volume, with its services stopped`);
     await updateStopped(api, conversion, steps);
-  });
+  };
+  const why = await awaitAnswer(api, name, { onCopying });
   const live = await api.get<PersistentVolumeClaim>(kind, name);
   if (live === undefined || !hasOwnClass(live)) return why ?? "the request was withdrawn";
   if (why === undefined) note(api.caller, `claim ${name}: is a standby volume with a history, ${describeWish(live)}`);
