@@ -49,12 +49,12 @@ export class Expiry {
   }
 
   async look(): Promise<void> {
-    const entries = await this.track().catch((error: unknown) => {
+    const listed = await this.track().catch((error: unknown) => {
       // Without a quorum, this master cannot tell for how long the data's machine is away.
       this.#begunMs.clear();
       throw error;
     });
-    for (const entry of entries.filter(({ keptMs }) => keptMs >= weekMs)) {
+    for (const entry of listed.filter(({ keptMs }) => keptMs >= weekMs)) {
       const { id, name, node, place } = entry;
       try {
         if (!(await this.#delete(entry))) continue;
