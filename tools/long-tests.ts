@@ -90,6 +90,7 @@ export const leftToFullRun: readonly string[] = [
   "apps/bench/test/nfs.long.test.ts",
   ...inPackage("services/backup", "full-repository"),
   ...inPackage("services/standby", "full-volume", "margins", "space", "verification"),
+  ...inPackage("services/standby", "filled-disk", "resize-power-cuts"),
   ...daemons("backup", "backup-new-machines", "copies", "csi", "database", "local-snapshots", "volume-move"),
   ...daemons("compose-restore", "compose-volumes", "restore-kills"),
   ...torture("pool-upgrade", "standby-volumes", "volume-failover"),

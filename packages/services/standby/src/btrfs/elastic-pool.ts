@@ -205,12 +205,13 @@ export class ElasticPool implements PoolSpace {
   }
 
   async #resize(): Promise<void> {
-    this.#shrinker.interrupt();
     const size = async (): Promise<number | undefined> => {
       const [image, disk] = await Promise.all([this.#look(), this.#disk.read()]);
       const bytes = this.#sizeFor(image, disk);
       return bytes === image.sizeBytes ? undefined : bytes;
     };
+    if ((await size()) === undefined) return;
+    this.#shrinker.interrupt();
     try {
       await this.#image.resize(size);
     } catch (error) {

@@ -4,11 +4,16 @@ import { dirname, join } from "node:path";
 import { VolumeError } from "@revoada/pod-host/internal/volumes";
 import { Mutex } from "@revoada/utils";
 import { diskSpaceAt } from "@revoada/utils/node";
-import { bytesOf, type Chunk, chunkBytes, endOf, roundDown } from "../core/pool-size.ts";
+import { bytesOf, type Chunk, chunkBytes, endOf, leastResizeBytes, roundDown } from "../core/pool-size.ts";
 import { readChunks } from "./chunks.ts";
 import { canReserveBlocks } from "./machine-check.ts";
 import { type Meter, setChunkSize } from "./sysfs.ts";
 import { btrfs, run, runUntil } from "./tools.ts";
+
+/** The largest sector. */
+const nudgeBytes = 65_536;
+/** A chunk may have a tenth of its file system. */
+const largeBytes = 10 * chunkBytes;
 
 /** Changes the file of a mounted pool, and the size of its file system. Each step leaves both whole, wherever it is interrupted. */
 export class MountedImage {
@@ -79,7 +84,7 @@ export class MountedImage {
   resize(size: () => Promise<number | undefined>): Promise<void> {
     return this.#exclusive.run(async () => {
       const bytes = await size();
-      if (bytes !== undefined) await this.#resize(bytes);
+      if (bytes !== undefined) await this.#undoingFailure(this.#resize(bytes));
     });
   }
 
@@ -88,7 +93,7 @@ export class MountedImage {
     return this.#exclusive.run(async () => {
       const formerBytes = await this.sizeBytes();
       const { reservedBytes } = await this.blocks();
-      await runUntil(signal, "btrfs", "filesystem", "resize", String(bytes), this.#inside);
+      await this.#undoingFailure(runUntil(signal, "btrfs", "filesystem", "resize", String(bytes), this.#inside));
       await this.#blocks.run(async () => {
         // Not by a program: one that outlasted a killed daemon could free blocks that are in use again.
         await using handle = await open(this.file, "r+");
@@ -114,6 +119,30 @@ export class MountedImage {
 
   async commit(): Promise<void> {
     await btrfs("filesystem", "sync", this.#inside);
+  }
+
+  /**
+   * Until Btrfs is told the size of its chunks, it looks for a gap of 1 GiB, and else takes the largest. That is mostly the end of the file. It takes
+   * the setting only while it is large, and keeps it until the unmount.
+   */
+  preferLowGaps(): Promise<void> {
+    return this.#exclusive.run(async () => {
+      const bytes = await this.sizeBytes();
+      if (this.#deviceBytes >= largeBytes || bytes >= largeBytes || bytes < leastResizeBytes) return;
+      await this.#resize(largeBytes);
+      await this.#undoingFailure(this.#resize(bytes));
+    });
+  }
+
+  /** A shrink that fails for lack of room leaves Btrfs marked as full. It then makes no chunk, however large it is, until it has grown. */
+  async #undoingFailure(resizing: Promise<void>): Promise<void> {
+    try {
+      await resizing;
+    } catch (error) {
+      const bytes = await this.sizeBytes();
+      for (const next of [bytes + nudgeBytes, bytes]) await this.#resize(next);
+      throw error;
+    }
   }
 
   #balance(filter: string, signal: AbortSignal): Promise<void> {

@@ -133,6 +133,7 @@ export class Shrinker {
   }
 
   async #take(step: Shrink, signal: AbortSignal): Promise<void> {
+    if (step.type !== "cut") await this.#image.preferLowGaps();
     if (step.type === "move") return this.#image.move(step.chunk, signal);
     if (step.type === "pack") return this.#image.pack(step.percent, signal);
     this.isCutting = true;

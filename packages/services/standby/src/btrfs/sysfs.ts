@@ -47,7 +47,7 @@ export function hasQuotas(uuid: string | undefined): boolean {
   return uuid === undefined || existsSync(join(fileSystems, uuid, "qgroups"));
 }
 
-/** The kernel refuses it while the file system is so small that it makes smaller chunks anyway. Before Linux 6.0, they have up to 1 GiB. */
+/** The kernel refuses it while the file system has less than ten times as much. Before Linux 6.0, they have up to 1 GiB. */
 export async function setChunkSize(uuid: string | undefined, bytes: number): Promise<void> {
   if (uuid === undefined) return;
   for (const kind of ["data", "metadata"])

@@ -1,0 +1,150 @@
+/** Cuts the power at each step with which a fully allocated pool of the last release shrinks, and then grows. */
+import { type FileHandle, open } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { MountedImage } from "../src/btrfs/mounted-image.ts";
+import { OwnDisk, program } from "./own-disk.ts";
+import { canRun, patiently, shell, signal } from "./real-pools.ts";
+import { snapshot } from "./situations.ts";
+
+type Watcher = (kind: string, work: () => Promise<unknown>) => Promise<unknown>;
+
+const longKinds = ["pack", "move", "cut"] as const;
+const kinds = [...longKinds, "resize", "reserve"] as const;
+const steps: { watcher?: Watcher | undefined } = {};
+
+/** Hands each call of a method to `steps.watcher`, for the time of a test. */
+function watch<Name extends string>(prototype: Record<Name, (...given: never[]) => Promise<unknown>>, name: Name) {
+  const original = prototype[name];
+  prototype[name] = function (this: unknown, ...given) {
+    const work = () => original.apply(this, given);
+    return steps.watcher?.(name, work) ?? work();
+  };
+  onTestFinished(() => void (prototype[name] = original));
+}
+
+/** A cut and a resize each consist of a change to the file system and a `truncate` of its file. */
+async function watchSteps(): Promise<void> {
+  steps.watcher = undefined;
+  for (const kind of kinds) watch(MountedImage.prototype, kind);
+  await using handle = await open(import.meta.filename);
+  watch(Object.getPrototypeOf(handle) as FileHandle, "truncate");
+}
+
+const listing = (disk: OwnDisk) =>
+  program(
+    disk.root,
+    "find live-1 copies -name 'file-*' | sort | xargs cksum; btrfs subvolume list -qu . | cut -d' ' -f8-",
+  );
+
+/** Leaves 200 MiB in three snapshots, scattered over the file, as the image `before`. Resolves with its listing. */
+async function makeOldPool(disk: OwnDisk): Promise<string> {
+  await disk.boot({ isElastic: false });
+  shell(disk.folder, `fallocate -l 1796M ${disk.image}; mkfs.btrfs -qK -m single -n 4k ${disk.image}`);
+  const pool = await disk.open();
+  await pool.createLive(1, {}, signal);
+  const scatter = `for n in $(seq 10 29); do fallocate -l 10M file-$n; fallocate -l 60M gap-$n
+    dd if=/dev/urandom of=file-$n bs=10M count=1 iflag=fullblock conv=notrunc,fsync; done; rm gap-*`;
+  await program(pool.pathOf(1), scatter);
+  for (const number of [1, 2, 3]) {
+    await pool.snapshot(1, snapshot(number));
+    await program(pool.pathOf(1), `rm file-1${number}* file-2${number} file-1${number + 3}`);
+  }
+  const files = await listing(disk);
+  await disk.shutDown();
+  shell(disk.folder, "mv raw before");
+  return files;
+}
+
+/** Ends early once `isOff`. */
+async function shrink(disk: OwnDisk, isOff = () => false): Promise<string> {
+  const pool = await disk.open();
+  await pool.limit(Number.POSITIVE_INFINITY);
+  await program(pool.pathOf(1), "rm -f large");
+  const hasShrunk = () => {
+    disk.skipMinute();
+    return isOff() || disk.takenMebibytes < 1_024;
+  };
+  await expect.poll(hasShrunk, { ...patiently, timeout: 60_000 }).toBe(true);
+  return pool.pathOf(1);
+}
+
+async function shrinkAndGrow(disk: OwnDisk, isOff = () => false): Promise<void> {
+  const live = await shrink(disk, isOff);
+  if (isOff()) return;
+  const hasGrown = async () => {
+    await program(live, "fallocate -l 1G large; sync large").catch(String);
+    return isOff() || disk.takenMebibytes > 1_250;
+  };
+  await expect.poll(hasGrown, patiently).toBe(true);
+}
+
+/** Each returns when the power is to go. */
+const moments: Record<string, (disk: OwnDisk, work: () => Promise<unknown>) => Promise<unknown>> = {
+  during: (_, work) => Promise.race([work(), sleep(60)]),
+  after: (_, work) => work(),
+  // The disk then has the new length of the file, whatever the pool has saved.
+  "after the disk has synced": (disk, work) => work().then(() => shell(disk.directory, "sync -f .")),
+};
+
+/** Resolves with the kind of the step at which the power went, or undefined if there were fewer. */
+async function cutAt(disk: OwnDisk, moment: string, number: number): Promise<string | undefined> {
+  let count = 0;
+  let struck: string | undefined;
+  steps.watcher = async (kind, work) => {
+    if (moment === "during" && !longKinds.some((one) => one === kind)) return work();
+    count += 1;
+    if (count !== number) return work();
+    let working: Promise<unknown> | undefined;
+    await moments[moment]?.(disk, () => (working = work().catch(String)));
+    disk.cutPower();
+    struck = kind;
+    await working;
+    throw new Error("the power is off");
+  };
+  shell(disk.folder, "cp --sparse=always before raw");
+  await disk.boot();
+  await shrinkAndGrow(disk, () => struck !== undefined).catch((error: unknown) => {
+    if (struck === undefined) throw error;
+  });
+  steps.watcher = undefined;
+  await disk.shutDown();
+  return struck;
+}
+
+describe.skipIf(!canRun)("a pool of the last release that shrinks and grows", { timeout: 900_000 }, () => {
+  test("moves each chunk once, and does not take that for the writes of a busy program", async () => {
+    const disk = new OwnDisk();
+    await makeOldPool(disk);
+    await watchSteps();
+    const moves: Promise<unknown>[] = [];
+    steps.watcher = (kind, work) => {
+      const working = work();
+      if (kind === "move" || kind === "pack") moves.push(working.then(() => "done", String));
+      return working;
+    };
+    shell(disk.folder, "cp --sparse=always before raw");
+    await disk.boot();
+    await shrink(disk);
+    expect(new Set(await Promise.all(moves))).toEqual(new Set(["done"]));
+    expect(moves.length).toBeLessThanOrEqual(4);
+  });
+
+  test.for(Object.keys(moments))("is whole after a power cut %s each step, and goes on", async (moment) => {
+    const disk = new OwnDisk();
+    const files = await makeOldPool(disk);
+    await watchSteps();
+    const struck: string[] = [];
+    for (let kind = await cutAt(disk, moment, 1); kind !== undefined;) {
+      struck.push(kind);
+      await disk.boot();
+      await program(disk.folder, `btrfs check --readonly ${disk.image}`);
+      await shrinkAndGrow(disk);
+      expect(await listing(disk), `after ${struck.join(", ")}`).toBe(files);
+      await program(disk.root, "btrfs device stats --check .");
+      await disk.shutDown();
+      kind = await cutAt(disk, moment, struck.length + 1);
+    }
+    expect(new Set(struck)).toEqual(new Set(moment === "during" ? longKinds : [...kinds, "truncate"]));
+  });
+});
