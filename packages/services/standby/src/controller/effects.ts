@@ -96,17 +96,21 @@ function withLostWrites(pod: Pod, lostMs: number): Pod {
   return { ...pod, metadata: { ...metadata, annotations } };
 }
 
-/** Replaces the pods on nodes that will not get the volume, and tells the others what a failover has lost. */
+/** Replaces the pods on nodes that will not get the volume or on a read-only pool, and tells the others what a failover has lost. */
 export async function podChanges(
   context: ControllerContext,
   { pods }: Subject,
-  { nodes, record: { untoldLossMs } }: Decision,
+  { nodes, record: { primary, untoldLossMs } }: Decision,
+  { reports }: Situation,
 ): Promise<readonly Change[]> {
+  const { blockingPods = [] } = reports.get(primary) ?? {};
   const changes: Change[] = [];
   for (const pod of pods.filter(({ object }) => object.metadata.deletionTimestamp === undefined)) {
     const { nodeName } = pod.object.spec;
-    if (nodeName && !nodes.includes(nodeName) && !(await isPinned(context, pod.object))) {
-      const next = displacedPod(pod.object, `its volume is to be on node ${nodes[0]}`, context.clock.wallMs());
+    const isBlocking = blockingPods.includes(pod.object.metadata.uid ?? "");
+    if (isBlocking || (nodeName && !nodes.includes(nodeName) && !(await isPinned(context, pod.object)))) {
+      const reason = isBlocking ? "its volume has turned read-only" : `its volume is to be on node ${nodes[0]}`;
+      const next = displacedPod(pod.object, reason, context.clock.wallMs());
       changes.push({ ...pod, next: next === undefined ? "delete" : valueOf(next) });
     } else if (untoldLossMs !== undefined) changes.push(...changeOf(pod, withLostWrites(pod.object, untoldLossMs)));
   }

@@ -142,7 +142,7 @@ async function steer(
     ...(isFenced ? [grant] : []),
     ...storageChanges(context.cache, subject, record.primary, decision, situation),
     ...jobChanges(context, decision),
-    ...(await podChanges(context, subject, decision)),
+    ...(await podChanges(context, subject, decision, situation)),
   ];
   if (!(await commit(context, changes))) return conflictMs;
   if (decision.record.primary !== record.primary) announce(context, subject, record.primary, decision);

@@ -43,6 +43,8 @@ export interface Report extends PoolState {
   readonly growthFailure?: string | undefined;
   /** Why its pool has little room left, and gets no more. */
   readonly lackOfRoom?: string | undefined;
+  /** The uids of the pods that must stop, so that its read-only pool can be mounted again. */
+  readonly blockingPods?: readonly string[] | undefined;
   /** The absolute path of its pool. Absent while that is not open. */
   readonly directory?: string | undefined;
   /** The `since` of its live files. */
@@ -109,6 +111,7 @@ const parseActivity = fieldsOf((fields) => ({
   failure: fields.optional("failure", shortText),
   growthFailure: fields.optional("growthFailure", shortText),
   lackOfRoom: fields.optional("lackOfRoom", shortText),
+  blockingPods: fields.optional("blockingPods", listOf(shortText)),
   directory: fields.optional("directory", shortText),
   live: fields.optional("live", amount),
   isInUse: fields.boolean("isInUse"),

@@ -17,6 +17,8 @@ const idleMs = 3_600_000;
 const primaryPollMs = 2_000;
 /** Nodes learn of a change at different times, so a first failure means little. */
 const reportedFailures = 6;
+/** Bounds the restarts of the pods of a pool that keeps turning read-only. */
+const remountPauseMs = 60_000;
 
 type Part = "primary" | "standby" | "retired" | "none";
 
@@ -56,6 +58,8 @@ export class Holder {
   #failure: string | undefined;
   #failures = 0;
   #hasFailedLocally = false;
+  #needsRemount = false;
+  #remountAfterMs = Number.NEGATIVE_INFINITY;
 
   /** `onEnd` is called when nothing is left of the volume. */
   constructor(context: NodeContext, id: string, onEnd: () => void) {
@@ -100,6 +104,7 @@ export class Holder {
       hasPool: this.#hasPool,
       refusal: this.#refusal,
       failure: this.#failure,
+      blockingPods: this.#needsRemount ? [...this.users] : undefined,
       isInUse: this.users.size > 0,
       isWanted: this.waiters > 0,
     };
@@ -176,7 +181,7 @@ export class Holder {
         logger.warn("work on a standby volume keeps failing", { volume: this.#id, error });
         tellController(this.#id);
       }
-      await this.#closeIfUnsound().catch((cause: unknown) =>
+      await this.#closeIfUnsound(error).catch((cause: unknown) =>
         logger.warn("cannot close a failed pool", { volume: this.#id, error: cause }),
       );
       return retryDelayMs(this.#failures - 1);
@@ -189,9 +194,11 @@ export class Holder {
   }
 
   /** Btrfs stops writing after an error of its disk, until it is mounted again. */
-  async #closeIfUnsound(): Promise<void> {
+  async #closeIfUnsound(cause: unknown): Promise<void> {
     const { pools } = this.#context;
-    if (this.#store === undefined || (await pools.isSound(this.#id)) || this.users.size > 0) return;
+    if (this.#store === undefined || (await pools.isSound(this.#id))) return;
+    if (this.users.size > 0) return this.#askForRemount(cause);
+    this.#needsRemount = false;
     this.#roleEnd.abort();
     this.#roleEnd = new AbortController();
     this.#role = undefined;
@@ -199,6 +206,19 @@ export class Holder {
     this.#looked = Promise.withResolvers();
     this.#store = undefined;
     await pools.close(this.#id);
+  }
+
+  /** A disk that fills at once can fail a write to a pool's file. Its pods are replaced once there is room again. Damage is left to the verifier. */
+  async #askForRemount(cause: unknown): Promise<void> {
+    const { pools, clock, logger, tellController } = this.#context;
+    if (!/read-only file system/i.test(messageOf(cause)) || this.#store?.state.damage !== undefined) return;
+    if (this.#needsRemount || clock.monotonicMs() < this.#remountAfterMs) return;
+    const { sharesDisk = false, spareBytes = 0 } = (await pools.room?.()) ?? {};
+    if (!sharesDisk || spareBytes <= 0) return;
+    this.#needsRemount = true;
+    this.#remountAfterMs = clock.monotonicMs() + remountPauseMs;
+    logger.warn("a pool is read-only, so its pods restart", { volume: this.#id });
+    tellController(this.#id);
   }
 
   async #step(signal: AbortSignal): Promise<number> {
