@@ -1,5 +1,4 @@
-/** PostgreSQL and SQLite, each at 80 % of its own claim, rewrite all their rows many times. Between the rounds, a point is taken and their machine is killed. */
-import { statSync } from "node:fs";
+/** PostgreSQL and SQLite, each at 80 % of its own claim, rewrite all their rows many times. Between the rounds, their disk is filled, or a point is taken and their machine fails. */
 import { join } from "node:path";
 import { type SeededRandom, seededRandom } from "@revoada/fabric/memory";
 import { bundle } from "../packaged.ts";
@@ -13,7 +12,9 @@ import {
   standbyClass,
   statefulSet,
 } from "../standby/objects.ts";
-import { checkPools, imagesOf, releasePools } from "../standby/pools.ts";
+import { describeStep, type Filler, fillers, resizeFaults } from "../standby/plan.ts";
+import { checkPools, imagesOf, releasePools, takenBytesOf } from "../standby/pools.ts";
+import { fillDisk, untilResizing } from "../standby/room.ts";
 import type { Server } from "../volumes/server.ts";
 
 const fullShare = 0.8;
@@ -134,16 +135,53 @@ async function audit(database: Database, server: Server, rows: number): Promise<
 
 function describePools({ servers }: StandbyCluster): string {
   const images = servers.flatMap(imagesOf);
-  return `pools of ${images.map((image) => statSync(image).size / 2 ** 20).join(", ")} MiB`;
+  return `pools of ${images.map((image) => Math.round(takenBytesOf(image) / 2 ** 20)).join(", ")} MiB`;
 }
 
-/** Throws at the first statement that fails, and if a database does not come back whole or its copies stop. */
+interface Table {
+  readonly database: Database;
+  readonly rows: number;
+  readonly random: SeededRandom;
+}
+
+/** Statements may fail meanwhile. Resolves with a description of how they went. */
+async function rewriteOnFullDisk(cluster: StandbyCluster, tables: readonly Table[], filler: Filler): Promise<string> {
+  const home = await gather(cluster);
+  let outcomes: readonly PromiseSettledResult<void>[];
+  {
+    await using _full = await fillDisk(cluster, home, filler);
+    outcomes = await Promise.allSettled(
+      tables.map(({ database, rows, random }) => rewrite(database, home, rows, random)),
+    );
+  }
+  await cluster.untilWhole();
+  for (const { database, rows } of tables) await audit(database, await serverOf(cluster, database), rows);
+  const failed = outcomes.filter(({ status }) => status === "rejected").length;
+  return `${describeStep({ kind: "full disk", filler })}: ${failed} of ${tables.length} rewrites were refused`;
+}
+
+/** Of five faults, four strike while a pool grows or shrinks. Resolves with a description. */
+async function failOver(cluster: StandbyCluster, home: Server, round: number): Promise<string> {
+  const step = resizeFaults[round % (resizeFaults.length + 1)] ?? { kind: "any time", fault: "kill" };
+  const points = await Promise.all(databases.map((database) => cluster.takePoint(claimOf(database))));
+  if (step.kind !== "any time") await untilResizing(home, step.kind);
+  await cluster.strike(home, step.fault);
+  for (const database of databases) await serverOf(cluster, database);
+  const counts = await Promise.all(
+    databases.map((database, index) => cluster.requirePoint(claimOf(database), points[index] ?? 0)),
+  );
+  await cluster.heal(home);
+  return `${describeStep(step)}: ${counts.join(" and ")} points have outlasted the failover`;
+}
+
+/** Throws at the first statement that fails on a disk with room, and if a database does not come back whole or its copies stop. */
 export async function runRewrites(options: RewriteOptions): Promise<void> {
   const { directory, rewrites, failovers, seed, signal, say } = options;
   const obstacle = whyNoStandbys();
   if (obstacle !== undefined) throw new Error(obstacle);
   const main = await bundle(join(directory, "program"));
   await using cluster = new StandbyCluster(directory, { main, signal });
+  await cluster.addDisks();
   await cluster.start();
   const sets = databases.map(({ program, claimMebibytes }) =>
     statefulSet(program.name, [program], `${claimMebibytes}Mi`),
@@ -158,6 +196,11 @@ export async function runRewrites(options: RewriteOptions): Promise<void> {
   let done = 0;
   for (let round = 0; round <= failovers; round += 1) {
     await cluster.untilCopied();
+    const filler = fillers[round];
+    if (filler !== undefined) {
+      say(await rewriteOnFullDisk(cluster, tables, filler));
+      await cluster.untilCopied();
+    }
     const home = await gather(cluster);
     for (; done < (rewrites * (round + 1)) / (failovers + 1); done += 1) {
       signal.throwIfAborted();
@@ -165,15 +208,7 @@ export async function runRewrites(options: RewriteOptions): Promise<void> {
     }
     const shares = await Promise.all(tables.map(({ database, rows }) => audit(database, home, rows)));
     say(`${done} rewrites and ${round} failovers, on ${home.name}: ${shares.join(", ")}; ${describePools(cluster)}`);
-    if (round === failovers) break;
-    const points = await Promise.all(databases.map((database) => cluster.takePoint(claimOf(database))));
-    await cluster.strike(home, "kill");
-    for (const database of databases) await serverOf(cluster, database);
-    const counts = await Promise.all(
-      databases.map((database, index) => cluster.requirePoint(claimOf(database), points[index] ?? 0)),
-    );
-    say(`${counts.join(" and ")} points have outlasted the failover`);
-    await cluster.heal(home);
+    if (round < failovers) say(await failOver(cluster, home, round));
   }
   await cluster.untilCopied();
   await Promise.all(cluster.servers.map((server) => server.kill()));

@@ -1,12 +1,13 @@
 /** A cluster of an earlier release is upgraded node by node, under SQLite on a standby volume. */
-import { rmSync, symlinkSync } from "node:fs";
+import { rmSync, statSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { bundle } from "../packaged.ts";
 import { Clients } from "../standby/clients.ts";
 import { StandbyCluster, whyNoStandbys } from "../standby/cluster.ts";
 import { query, sqlite } from "../standby/engines.ts";
 import { sqliteProgram, standbyClass, statefulSet } from "../standby/objects.ts";
-import { checkPools, releasePools } from "../standby/pools.ts";
+import { checkPools, imagesOf, releasePools, takenBytesOf } from "../standby/pools.ts";
 import type { Server } from "../volumes/server.ts";
 
 /** The settings of {@link upgradePools}. */
@@ -18,7 +19,24 @@ export interface UpgradeOptions {
   readonly say: (line: string) => void;
 }
 
-/** Throws if a row is lost, the copies stop, an upgrade restarts the program, or a pool keeps its quota. */
+const claim = "data-db-0";
+const mebibyte = 2 ** 20;
+/** Longer than a pool must be quiet before it shrinks. */
+const quietMs = 20_000;
+/** The earlier release gives the claim over three times as much. */
+const shrunkBytes = 512 * mebibyte;
+
+function describePools(images: readonly string[]): string {
+  return `pools of ${images.map((image) => Math.round(takenBytesOf(image) / mebibyte)).join(", ")} MiB`;
+}
+
+/** Throws if a pool has shrunk or has a hole, which the earlier release would fill. */
+function requireEarlierForm(images: readonly string[], leastBytes: number): void {
+  if (images.some((image) => takenBytesOf(image) < Math.max(statSync(image).size, leastBytes)))
+    throw new Error(`a member still runs the earlier release, but there are ${describePools(images)}`);
+}
+
+/** Throws if a row or a point is lost, the copies stop, the program restarts, or a pool shrinks too early or not at all. */
 export async function upgradePools({ directory, from, signal, say }: UpgradeOptions): Promise<void> {
   const obstacle = whyNoStandbys();
   if (obstacle !== undefined) throw new Error(obstacle);
@@ -28,7 +46,7 @@ export async function upgradePools({ directory, from, signal, say }: UpgradeOpti
   symlinkSync(resolve(from), main);
   await using cluster = new StandbyCluster(directory, { main, signal });
   await cluster.start();
-  await cluster.servers[0].apply(standbyClass("2s"), statefulSet("db", [sqliteProgram], "32Mi"));
+  await cluster.servers[0].apply(standbyClass("2s"), statefulSet("db", [sqliteProgram], "512Mi"));
   await using clients = new Clients(sqlite, cluster.servers);
 
   const check = async (what: string): Promise<{ readonly node: string; readonly connection: number }> => {
@@ -41,18 +59,23 @@ export async function upgradePools({ directory, from, signal, say }: UpgradeOpti
     return commit;
   };
   const move = async (to: Server, what: string): Promise<void> => {
-    await to.revoada("volume", "move", "data-db-0", "--to", to.name);
+    await to.revoada("volume", "move", claim, "--to", to.name);
     if ((await check(what)).node !== to.name) throw new Error(`${what} did not end on ${to.name}`);
   };
-  const upgrade = async (server: Server): Promise<void> => {
+  const upgrade = async (server: Server): Promise<number> => {
     const before = clients.commits.at(-1)?.connection;
     await server.restartDaemon();
     await cluster.untilWhole();
     const { connection } = await check(`the upgrade of ${server.name}`);
     if (connection !== before) throw new Error(`the upgrade of ${server.name} interrupted the program`);
+    return connection;
   };
 
   const first = cluster.named((await check("the start")).node);
+  const images = cluster.servers.flatMap(imagesOf);
+  const earlierBytes = Math.min(...images.map((image) => statSync(image).size));
+  await query(sqlite, first, "create table large as select randomblob(40000000)");
+  const points = [await cluster.takePoint(claim)];
   rmSync(main);
   symlinkSync(next, main);
   const [second, third] = cluster.servers.filter((server) => server !== first) as [Server, Server];
@@ -60,10 +83,16 @@ export async function upgradePools({ directory, from, signal, say }: UpgradeOpti
   await move(second, "a move to the earlier release");
   await upgrade(third);
   await move(third, "a move to this release");
-  await upgrade(second);
-  await query(sqlite, third, "create table large as select randomblob(40000000)");
-  await check("a write beyond the former quota");
-  await third.revoada("volume", "verify", "data-db-0");
+  points.push(await cluster.takePoint(claim));
+  await sleep(quietMs, undefined, { signal });
+  requireEarlierForm(images, earlierBytes);
+  say(`before the last upgrade: ${describePools(images)}`);
+  const connection = await upgrade(second);
+  await cluster.until("the pools to shrink", () => images.every((image) => takenBytesOf(image) <= shrunkBytes));
+  if ((await check(`shrinking to ${describePools(images)}`)).connection !== connection)
+    throw new Error("the shrinking interrupted the program");
+  for (const point of points) await cluster.requirePoint(claim, point, { mayGiveWay: false });
+  await third.revoada("volume", "verify", claim);
   await Promise.all(cluster.servers.map((server) => server.kill()));
   for (const server of cluster.servers) {
     await releasePools(server);

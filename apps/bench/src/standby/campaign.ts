@@ -41,6 +41,7 @@ export async function runCampaign(options: CampaignOptions): Promise<Campaign> {
   const main = await bundle(join(directory, "program"));
   const servesKubernetes = steps.some(({ kind }) => kind === "drain");
   await using cluster = new StandbyCluster(directory, { main, signal, servesKubernetes });
+  await cluster.addDisks();
   await cluster.start();
   // What a failover sets aside stays in the pool.
   const storage = `${256 + 40 * steps.filter(({ kind }) => kind !== "damage").length}Mi`;

@@ -6,6 +6,7 @@ import { connectNode } from "@revoada/node";
 import { missing } from "../chaos/host.ts";
 import { Cluster } from "../volumes/cluster.ts";
 import type { Server } from "../volumes/server.ts";
+import { DataDisk } from "./data-disk.ts";
 import type { Fault } from "./plan.ts";
 import { cutPower, releasePools } from "./pools.ts";
 
@@ -30,6 +31,7 @@ export function whyNoStandbys(): string | undefined {
 /** A cluster with standby volumes, and the faults of its machines. */
 export class StandbyCluster extends Cluster {
   readonly #faults = new Map<Server, Fault>();
+  readonly #disks = new Map<Server, DataDisk>();
 
   /** The machines without a fault. */
   get healthy(): readonly Server[] {
@@ -42,6 +44,17 @@ export class StandbyCluster extends Cluster {
     return server;
   }
 
+  /** Gives each machine a small disk of its own, before the start. */
+  async addDisks(): Promise<void> {
+    for (const server of this.servers) await this.#disks.getOrInsert(server, new DataDisk(server)).mount();
+  }
+
+  diskOf(server: Server): DataDisk {
+    const disk = this.#disks.get(server);
+    if (disk === undefined) throw new Error(`${server.name} has no disk of its own`);
+    return disk;
+  }
+
   async strike(server: Server, fault: Fault): Promise<void> {
     this.#faults.set(server, fault);
     switch (fault) {
@@ -50,7 +63,8 @@ export class StandbyCluster extends Cluster {
       case "kill":
         return server.kill();
       case "power cut":
-        return cutPower(server);
+        await cutPower(server);
+        return this.#disks.get(server)?.cutPower();
     }
   }
 
@@ -59,6 +73,7 @@ export class StandbyCluster extends Cluster {
       await server.setConnected(true);
     } else {
       await releasePools(server);
+      await this.#disks.get(server)?.mount();
       await server.boot();
     }
     this.#faults.delete(server);
@@ -87,15 +102,19 @@ export class StandbyCluster extends Cluster {
   }
 
   /** Throws unless the history of a claim has this point, or says that points have given way. Resolves with its length. */
-  async requirePoint(name: string, number: number): Promise<number> {
+  async requirePoint(
+    name: string,
+    number: number,
+    { mayGiveWay = true }: { mayGiveWay?: boolean } = {},
+  ): Promise<number> {
     await using node = await this.#connect();
     const answer: unknown = await node.control.call("volume.history", { claim: { namespace: "default", name } });
     const { points, warnings = [] } = answer as {
       readonly points: readonly { readonly number: number }[];
       readonly warnings?: readonly string[];
     };
-    if (points.some((point) => point.number === number) || warnings.some((one) => one.includes("lacks room")))
-      return points.length;
+    const hasGivenWay = mayGiveWay && warnings.some((one) => one.includes("lacks room"));
+    if (points.some((point) => point.number === number) || hasGivenWay) return points.length;
     throw new Error(`the history of ${name} has lost point ${number}: ${JSON.stringify(answer)}`);
   }
 
@@ -128,7 +147,10 @@ export class StandbyCluster extends Cluster {
 
   override async [Symbol.asyncDispose](): Promise<void> {
     await super[Symbol.asyncDispose]();
-    for (const server of this.servers) await releasePools(server);
+    for (const server of this.servers) {
+      await using _disk = this.#disks.get(server);
+      await releasePools(server);
+    }
   }
 
   protected override async diagnosis(): Promise<string> {

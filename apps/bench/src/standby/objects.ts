@@ -1,4 +1,5 @@
 /** The class and the programs of the runs on standby volumes. */
+import { noLimitBytes } from "@revoada/workload/internal/objects";
 import { postgresDirectory as postgres } from "../chaos/host.ts";
 
 export const maxLossMs = 60_000;
@@ -83,4 +84,27 @@ export function statefulSet(
       volumeClaimTemplates: [{ metadata: { name: "data" }, spec: claim }],
     },
   };
+}
+
+/** A pod on one machine with a volume that has no limit. It makes a file of its name there, and sleeps. */
+export function unlimitedApp(name: string, node: string): readonly object[] {
+  const metadata = { name, namespace: "default" };
+  const resources = { requests: { storage: String(noLimitBytes) } };
+  const container = {
+    name,
+    command: ["sh", "-ec", `touch /data/${name}; exec sleep infinity`],
+    securityContext: { runAsUser: nobody - 2, runAsGroup: nobody },
+    volumeMounts: [{ name: "data", mountPath: "/data" }],
+  };
+  const claim = { storageClassName: "standby", accessModes: ["ReadWriteOnce"], resources };
+  const pod = {
+    nodeSelector: { "kubernetes.io/hostname": node },
+    terminationGracePeriodSeconds: 1,
+    containers: [container],
+    volumes: [{ name: "data", persistentVolumeClaim: { claimName: name } }],
+  };
+  return [
+    { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec: claim },
+    { apiVersion: "v1", kind: "Pod", metadata, spec: pod },
+  ];
 }

@@ -1,7 +1,7 @@
 /** What the death of a machine does to its pools. Their loop devices and page cache belong to the host, and would outlast it. */
 import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { closeSync, globSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { closeSync, globSync, openSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { until } from "@revoada/harness";
@@ -17,6 +17,11 @@ const revoke = `open(my $device, "<", $ARGV[0]) or die $!; my $info = "\\0" x 23
 
 export function imagesOf(server: Server): readonly string[] {
   return globSync(join(server.dataDirectory, "standby/pools/*.img"));
+}
+
+/** What a pool takes of its disk. */
+export function takenBytesOf(image: string): number {
+  return 512 * statSync(image).blocks;
 }
 
 function mountPointOf(image: string): string {

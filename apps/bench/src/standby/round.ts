@@ -75,7 +75,9 @@ export async function runRound(stage: Stage, step: Step): Promise<Round> {
 /** Why the loss of a round is not allowed; undefined if it is. */
 export function findingOf({ step, lostRows, lostMs, reportedMs }: Round): string | undefined {
   if (lostRows === 0) return undefined;
-  if (["move", "drain", "receiving", "damage", "blackout"].includes(step.kind)) return "this step may lose no row";
+  const isByApp = step.kind === "full disk" && step.filler === "app";
+  if (["move", "drain", "receiving", "damage", "blackout", "read-only pool"].includes(step.kind) || isByApp)
+    return "this step may lose no row";
   if (lostMs > maxLossMs) return "the loss exceeds maxLoss";
   if (reportedMs === undefined) return "no incident tells of the loss";
   return lostMs > reportedMs ? "the loss exceeds what the incident says" : undefined;

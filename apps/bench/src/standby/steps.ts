@@ -7,8 +7,11 @@ import type { Clients } from "./clients.ts";
 import type { StandbyCluster } from "./cluster.ts";
 import { playDamage } from "./damage.ts";
 import type { Fault, Step } from "./plan.ts";
+import { cutOffImage, imagesOf } from "./pools.ts";
+import { burst, fillDisk, untilResizing } from "./room.ts";
 
 const takeoverMs = 60_000;
+const fullDiskMs = 15_000;
 /** After a power cut of all machines, the others first wait for the primary. */
 const blackoutTakeoverMs = 360_000;
 
@@ -80,6 +83,31 @@ async function blackOut(stage: Stage, late?: Server): Promise<void> {
   if (late !== undefined) await healAfterTakeover(stage, late, blackoutTakeoverMs);
 }
 
+/** The databases write little, so an app that fills the disk may not interrupt them. */
+async function fillBesideDatabases(stage: Stage, home: Server): Promise<void> {
+  const { cluster, clients, onFinding } = stage;
+  const connections = (): string => clients.map(({ commits }) => commits.at(-1)?.connection).join();
+  const before = connections();
+  await using _full = await fillDisk(cluster, home, "app");
+  await sleep(fullDiskMs);
+  await untilCommits(stage);
+  if (connections() !== before) onFinding("the app has interrupted a database");
+}
+
+/** The pool may then have no blocks for the burst, and turn read-only. */
+async function fillDuringBurst({ cluster, random }: Stage, home: Server): Promise<void> {
+  const bursting = burst(home).catch(String);
+  await sleep(random.below(1000));
+  await using _full = await fillDisk(cluster, home, "program");
+  await Promise.all([bursting, sleep(fullDiskMs)]);
+}
+
+/** Fails all I/O of the present mount of a pool, which then is read-only for certain. */
+async function failPool(stage: Stage, home: Server): Promise<void> {
+  for (const image of imagesOf(home)) await cutOffImage(image);
+  await untilCommits(stage);
+}
+
 /** `home` is the machine of the databases. */
 export async function play(stage: Stage, step: Step, home: Server): Promise<void> {
   const { cluster, random, intervalMs } = stage;
@@ -102,6 +130,14 @@ export async function play(stage: Stage, step: Step, home: Server): Promise<void
       return blackOut(stage);
     case "blackout without the primary":
       return blackOut(stage, home);
+    case "full disk":
+      return step.filler === "app" ? fillBesideDatabases(stage, home) : fillDuringBurst(stage, home);
+    case "read-only pool":
+      return failPool(stage, home);
+    case "growing":
+    case "shrinking":
+      await untilResizing(home, step.kind);
+      return failOver(stage, home, step.fault);
     case "any time":
       await sleep(random.below(intervalMs));
       return failOver(stage, home, step.fault);

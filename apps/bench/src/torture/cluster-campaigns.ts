@@ -32,7 +32,7 @@ export async function patroni(flags: Flags, signal: AbortSignal): Promise<boolea
 
 export async function volumes(flags: Flags, signal: AbortSignal): Promise<boolean> {
   const seed = seedOf(flags);
-  const count = (name: "cuts" | "power-cuts" | "moves" | "damages" | "blackouts"): number =>
+  const count = (name: "cuts" | "power-cuts" | "moves" | "damages" | "blackouts" | "fills" | "resizes"): number =>
     wholeNumber(name, flags[name], { from: 0, to: 1000 });
   const counts = {
     kills: killCount(flags, 20),
@@ -41,6 +41,8 @@ export async function volumes(flags: Flags, signal: AbortSignal): Promise<boolea
     moves: count("moves"),
     damages: count("damages"),
     blackouts: count("blackouts"),
+    fills: count("fills"),
+    resizes: count("resizes"),
   };
   say(`seed ${seed}`);
   const logs = flags.logs ?? (await mkdtemp(join(tmpdir(), "revoada-volumes-logs-")));
@@ -102,7 +104,7 @@ export async function rewriteDatabases(flags: Flags, signal: AbortSignal): Promi
     },
     () => flags.keep,
   );
-  say("verdict: no write failed");
+  say("verdict: no write failed while its disk had room");
   return true;
 }
 
@@ -113,7 +115,7 @@ export async function poolUpgrade({ from, keep }: Flags, signal: AbortSignal): P
     (directory) => upgradePools({ directory, from, signal, say }),
     () => keep,
   );
-  say("verdict: nothing lost, and copies went both ways");
+  say("verdict: nothing lost, copies went both ways, and the pools have shrunk");
   return true;
 }
 

@@ -8,6 +8,8 @@ export const options = {
   "power-cuts": { type: "string", default: "10" },
   damages: { type: "string", default: "9" },
   blackouts: { type: "string", default: "3" },
+  fills: { type: "string", default: "4" },
+  resizes: { type: "string", default: "4" },
   logs: { type: "string" },
   moves: { type: "string", default: "4" },
   all: { type: "string", default: "50" },

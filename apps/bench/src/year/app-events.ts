@@ -1,16 +1,19 @@
 /** What an owner does to an app, as docs/compose.md says. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "@revoada/harness";
 import { inGuest } from "../home/guest-home.ts";
+import { patiently } from "../home/patience.ts";
 import { badImage, composeFileOf, type Edition, followsTag, goodImage, hasHost } from "./projects.ts";
-import { expectAnswer, type Stage } from "./stage.ts";
+import { expectAnswer, healthOf, nodeOf, type Stage } from "./stage.ts";
 import type { SavedApp } from "./watched-app.ts";
 
 /** Longer than the minute after which an app that is down is reported. */
 const stopMs = 75_000;
 
 /** Runs a script in the project's directory, after the owner has written this edition into its file. */
-function inProject({ home, app }: Stage, edition: Edition, script: string): Promise<string> {
-  return home.type(`cd ~/${app.name}; ${inGuest("compose.yaml", composeFileOf(app.name, edition))}\n${script}`);
+function inProject({ year, home, app }: Stage, edition: Edition, script: string): Promise<string> {
+  const file = composeFileOf(app.name, edition, { hasSize: year.upgradedMs === undefined });
+  return home.type(`cd ~/${app.name}; ${inGuest("compose.yaml", file)}\n${script}`);
 }
 
 function upCommand({ app }: Stage, { release }: Edition): string {
@@ -96,6 +99,31 @@ export async function stopAndStart(stage: Stage): Promise<void> {
   const output = await inProject(stage, app.edition, "revoada compose start");
   app.stops.push({ fromMs, toMs: Date.now() });
   if (output.includes(`${app.name} is up`)) await expectAnswer(stage, "is up");
+}
+
+/** An app without a limit fills its disk, until the owner hears of it and deletes the files. The other apps may not notice. */
+export async function runAway(stage: Stage): Promise<void> {
+  const { year, home, app, event, signal, find, act } = stage;
+  const inApp = (script: string): Promise<string> =>
+    inProject(stage, app.edition, `revoada compose exec -T web sh -c '${script}'`);
+  await inProject(stage, app.edition, "revoada compose up --size none");
+  const guest = home.machineOf(await nodeOf(stage));
+  const sinceMs = Date.now();
+  const namesDisk = async (): Promise<boolean> => {
+    await inApp("for size in 1G 64M 4M; do while fallocate -l $size $(mktemp /data/fill-XXXXXX); do :; done; done");
+    const { ok, problems = [] } = await healthOf(stage, guest);
+    return !ok && problems.some(({ message }) => message.includes("disk is full"));
+  };
+  try {
+    await until("health to name the disk", namesDisk, patiently(stage));
+    await sleep(20_000, undefined, { signal });
+    await home.type("revoada health || true; revoada df", guest);
+  } finally {
+    act("delete the files");
+    await inApp("rm -f /data/fill-*");
+  }
+  for (const other of event.isAtOnce ? [] : year.apps)
+    if (other !== app && other.visitor.hasFailed(sinceMs)) find(`${other.name} was interrupted too`);
 }
 
 export async function backUp({ year, home }: Stage): Promise<void> {

@@ -33,12 +33,12 @@ export interface YearOptions extends PlanOptions {
 
 type Log = (line: string) => void;
 
-async function install(home: YearHome, name: AppName): Promise<void> {
+async function install(home: YearHome, name: AppName, hasSize: boolean): Promise<void> {
   home.publish(goodImage(name, firstEdition.release));
   const certificate = hasHost(name) ? certificateScript({ name, kind: "compose", data: "standby" }, 90) : "";
   await home.type(`cd; kubectl create namespace ${name}; ${certificate}
     mkdir ${name}; cd ${name}; echo "PASSWORD=$(openssl rand -hex 16)" >.env
-    ${inGuest("compose.yaml", composeFileOf(name, firstEdition))}
+    ${inGuest("compose.yaml", composeFileOf(name, firstEdition, { hasSize }))}
     revoada compose up`);
   await home.pointTo(name);
 }
@@ -133,7 +133,7 @@ export async function runYear(options: YearOptions): Promise<readonly string[]> 
   await using stack = new AsyncDisposableStack();
   const home = stack.use(new YearHome(directory));
   await home.found(hasUpgrade ? "earlier" : "present");
-  for (const name of appNames) await install(home, name);
+  for (const name of appNames) await install(home, name, hasUpgrade);
   const apps = appNames.map((name) => {
     const visitor = stack.use(new Regular(home.visitorFor(name), (line) => log(`${name}: ${line}`)));
     return new WatchedApp(name, visitor, firstEdition);

@@ -18,6 +18,7 @@ export const eventKinds = [
   "reboot",
   "reboot-all",
   "full-disk",
+  "runaway",
   "new-address",
   "new-router",
   "replacement",
@@ -75,6 +76,7 @@ function fixedEpisodes(random: SeededRandom): readonly Episode[] {
     // The pool that the restore has replaced is still there.
     movable("restore", "reboot-all"),
     any("full-disk", "update"),
+    movable("runaway"),
     // It stays down, so that a message is due.
     episode("recipes", "plug"),
     // Its data comes from a backup.

@@ -37,6 +37,7 @@ const scripts: Readonly<Record<EventKind, Script>> = {
   reboot: { run: machines.reboot, nature: "planned" },
   "reboot-all": { run: machines.rebootAll, nature: "planned" },
   "full-disk": { run: machines.fillDisk, nature: "fault" },
+  runaway: { run: apps.runAway, nature: "fault" },
   "new-address": { run: machines.changeAddress, nature: "fault" },
   "new-router": { run: machines.replaceRouter, nature: "fault" },
   replacement: { run: machines.replaceMachine, nature: "fault" },

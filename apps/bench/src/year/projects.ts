@@ -43,8 +43,8 @@ export function badImage(app: AppName, release: number): ImageRecipe {
   return { ...rest, config: { ...config, Cmd: ["sh", "-c", migration] } };
 }
 
-/** In the keys that the earlier release had too. `photos` keeps its records in PostgreSQL, and `recipes` on one machine. */
-export function composeFileOf(app: AppName, { release, edit }: Edition): object {
+/** In the keys that the earlier release had too, which wants a size. `photos` keeps its records in PostgreSQL, and `recipes` on one machine. */
+export function composeFileOf(app: AppName, { release, edit }: Edition, { hasSize }: { hasSize: boolean }): object {
   const entrance = hasHost(app)
     ? { expose: [8080], "x-revoada": { host: hostOf(app), "tls-secret": `${app}-tls` } }
     : { ports: [`${publishedPort}:8080`] };
@@ -55,10 +55,8 @@ export function composeFileOf(app: AppName, { release, edit }: Edition): object 
     volumes: ["files:/data"],
     ...entrance,
   };
-  const project = {
-    name: app,
-    "x-revoada": { size: "256Mi", ...(app === "recipes" ? { "storage-class": "local-path" } : { "max-loss": "1m" }) },
-  };
+  const storage = app === "recipes" ? { "storage-class": "local-path" } : { "max-loss": "1m" };
+  const project = { name: app, "x-revoada": { ...(hasSize && { size: "256Mi" }), ...storage } };
   if (app !== "photos") return { ...project, services: { web: server }, volumes: { files: {} } };
   const db = {
     image: "postgres",
