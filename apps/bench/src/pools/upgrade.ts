@@ -23,8 +23,8 @@ const claim = "data-db-0";
 const mebibyte = 2 ** 20;
 /** Longer than a pool must be quiet before it shrinks. */
 const quietMs = 20_000;
-/** The earlier release gives the claim over three times as much. */
-const shrunkBytes = 512 * mebibyte;
+/** The earlier release reserves 1,792 MiB. Its chunks keep their size, so a few of them remain. */
+const shrunkBytes = 1_024 * mebibyte;
 
 function describePools(images: readonly string[]): string {
   return `pools of ${images.map((image) => Math.round(takenBytesOf(image) / mebibyte)).join(", ")} MiB`;
