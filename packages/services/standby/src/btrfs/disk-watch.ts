@@ -5,8 +5,8 @@ import { reserveOf } from "@revoada/workload/internal/agent";
 import { type Disk, diskOf, stepBytes } from "../core/pool-size.ts";
 import type { ElasticPool, SharedDisk } from "./elastic-pool.ts";
 
-/** A program can take all free room at once, so the disk is asked often. The pools are asked only if something happens, and once a second. */
-const pollMs = { quiet: 250, busy: 100, pools: 1_000 };
+/** A program can take all free room at once, or write a gigabyte a second. So the signs of both are read often, and all else once a second. */
+const pollMs = { signs: 100, busy: 50, pools: 1_000 };
 
 /** What a node gives its pools. */
 export interface DiskHost extends Pick<SharedDisk, "clock" | "logger" | "signal" | "isElastic"> {
@@ -81,12 +81,12 @@ export class DiskWatch implements SharedDisk {
       const disk = await this.read().catch(ignore("the holders of the pools report a disk that fails"));
       const atMs = clock.monotonicMs();
       const hasChanged = Math.abs((disk?.freeBytes ?? 0) - last.freeBytes) >= stepBytes;
-      const isBusy = hasChanged || this.#pools.values().some(({ needsAttention }) => needsAttention);
+      const isBusy = hasChanged || this.#pools.values().some((pool) => pool.needsAttention());
       if (disk !== undefined && (isBusy || atMs >= last.atMs + pollMs.pools - pollMs.busy)) {
         last = { atMs, freeBytes: disk.freeBytes };
         for (const pool of this.#pools.values()) pool.tend(disk);
       }
-      await sleep(alignedDelayMs(isBusy ? pollMs.busy : pollMs.quiet, clock), { clock, signal });
+      await sleep(alignedDelayMs(isBusy ? pollMs.busy : pollMs.signs, clock), { clock, signal });
     }
     this.#isRunning = false;
   }

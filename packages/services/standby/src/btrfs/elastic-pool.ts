@@ -54,6 +54,7 @@ export class ElasticPool implements PoolSpace {
   readonly #failures: TaskFailures;
   #limitBytes: number | undefined;
   #lastSpace: OwnSpace | undefined;
+  #pulseBytes = 0;
   #borrowedBytes = 0;
   #isElastic = false;
   #chunksAtMs = Number.NEGATIVE_INFINITY;
@@ -79,9 +80,16 @@ export class ElasticPool implements PoolSpace {
     return this.#written.recentBytes > busyBytes;
   }
 
-  /** True while a second is too long to leave it alone. */
-  get needsAttention(): boolean {
-    return this.isBusy || this.#shrinker.isCutting;
+  /** True if a second is too long to leave it alone. */
+  needsAttention(): boolean {
+    if (this.isBusy || this.#shrinker.isCutting) return true;
+    const lastBytes = this.#pulseBytes;
+    try {
+      this.#pulseBytes = this.#image.meter.pulseBytes();
+    } catch (error) {
+      ignore("it was unmounted, which its holder reports")(error);
+    }
+    return this.#pulseBytes > lastBytes + busyBytes / 8;
   }
 
   async measure(): Promise<Space> {
@@ -178,7 +186,7 @@ export class ElasticPool implements PoolSpace {
       sizeBytes,
       reservedBytes,
       endBytes: Math.min(endBytes, sizeBytes),
-      aheadBytes: this.isBusy ? Math.min(3 * recentBytes, maxAheadBytes) : 0,
+      aheadBytes: this.isBusy ? Math.min(6 * recentBytes, maxAheadBytes) : 0,
       limitBytes: this.#limitBytes ?? sizeBytes,
       borrowedBytes: this.#borrowedBytes,
       isElastic: this.#isElastic,

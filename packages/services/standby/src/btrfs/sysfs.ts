@@ -63,6 +63,8 @@ export type OwnSpace = Omit<Space, "reservedBytes" | "spareBytes">;
 export interface Meter {
   readonly uuid: string | undefined;
   space(): Promise<OwnSpace>;
+  /** The chunks of data, plus the writes that are not placed yet. It is cheap, and jumps when a program begins to write fast. */
+  pulseBytes(): number;
   /** The largest chunk of data that it would make. */
   maxChunkBytes(): number;
   /** The size of all chunks, and what is in them or about to be. Undefined if sysfs is hidden. */
@@ -92,6 +94,7 @@ export async function meterAt(target: string): Promise<Meter> {
         dataGroupsFreeBytes: dataGroupsBytes - dataBytes - pendingBytes,
       };
     },
+    pulseBytes: () => read("data/total_bytes") + read("data/bytes_may_use"),
     maxChunkBytes() {
       const isSettable = existsSync(join(fileSystems, uuid ?? "", "allocation/data/chunk_size"));
       return Math.min(isSettable ? read("data/chunk_size") : 2 ** 30, 2 ** 30);
