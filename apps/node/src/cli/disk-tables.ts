@@ -23,11 +23,13 @@ function subjectOf({ kind, source, pool }: Removable): string {
   if (kind === "failover")
     return `writes to ${source} that were set aside${pool === undefined ? "" : ", in a former pool"}`;
   if (kind === "restore") return `what a restore replaced of ${source}`;
+  if (kind === "history") return `the history of ${source}, and as much in each copy`;
   if (kind === "deletion") return `deleted volumes of the project ${source}`;
   return `a ${pool === undefined ? "directory" : "pool"}${source === undefined ? "" : ` of ${source}`} that nothing uses`;
 }
 
-function endOf({ goesInMs, awaitsBackup, source }: Removable): string {
+function endOf({ kind, goesInMs, awaitsBackup, source }: Removable): string {
+  if (kind === "history") return "goes as its points expire";
   if (goesInMs === undefined) return "stays until you delete it";
   const time = goesInMs > 0 ? ` in ${formatRoundedSpan(goesInMs)}` : "";
   if (awaitsBackup === true) return `goes${time && `${time},`} once a whole backup has all files of ${source}`;

@@ -10,12 +10,14 @@ import { withProject } from "./open-project.ts";
 
 export const keptForAWeek = "the volumes can be had back for a week";
 
+const pointsNote = "Points of the history keep their room until they expire: see revoada df";
+
 /** The commands that undo a deletion, or make it final. */
 export function waysOn({ name }: ProjectTarget, { id, expiresMs }: Deletion): readonly string[] {
   const command = `revoada compose -p ${namespaceOf(name)}`;
   return [
     `To get them back until ${formatPointTime(expiresMs)}, run: ${command} undelete ${id}`,
-    `To free their room now, run: ${command} discard ${id}`,
+    `To delete them for good now, run: ${command} discard ${id}`,
   ];
 }
 
@@ -44,6 +46,6 @@ export async function discard(invocation: Invocation): Promise<void> {
     }),
   );
   invocation.io.stdout.write(
-    ids.length === 0 ? "no deleted volume takes room\n" : `discarded ${oneLine(ids.join(", "))}\n`,
+    ids.length === 0 ? "no deleted volume takes room\n" : `discarded ${oneLine(ids.join(", "))}\n${pointsNote}\n`,
   );
 }

@@ -229,3 +229,11 @@ test("a worker may neither run the command nor ask another node", async () => {
   const asking = usageCall.ask(host, cluster.leader.host.node.id, { paths: [], isPoolsOnly: true });
   await expect(asking).rejects.toThrow("measure the disks of other nodes");
 });
+
+test("a large history has a command, and stays in its column", () => {
+  const summaryWith = (historyBytes: number) => summaryOf({ pools: [pool({ historyBytes })] }, {}, {});
+  const { apps, removable } = summaryWith(2 ** 30);
+  expect(apps[0]).toMatchObject({ historyBytes: 2 ** 30, setAsideBytes: 0 });
+  expect(removable).toMatchObject([{ bytes: 2 ** 30, command: "revoada volume discard shop/data --history" }]);
+  expect(summaryWith(2 ** 20).removable).toEqual([]);
+});

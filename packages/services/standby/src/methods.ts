@@ -22,8 +22,8 @@ export interface ConvertOrder extends ClaimOrder {
   readonly takeOver?: boolean | undefined;
 }
 
-/** Names the set-aside writes of a claim, or a pool by its id. */
-export type DiscardOrder = ClaimOrder | { readonly pool: string };
+/** Names the set-aside writes of a claim, its history, or a pool by its id. */
+export type DiscardOrder = (ClaimOrder & { readonly history?: boolean | undefined }) | { readonly pool: string };
 
 /** What `revoada volume snapshot` was given. */
 export interface SnapshotOrder extends ClaimOrder {
@@ -50,6 +50,7 @@ const audit: MethodAudit = {
       fieldOf(order, "class"),
       fieldOf(order, "pool"),
       typeof to === "number" ? `to point ${to}` : undefined,
+      fieldOf(order, "history") === true ? "history" : undefined,
       fieldOf(order, "dryRun") === true ? "(dry run)" : undefined,
     ]);
     return { resource };
@@ -77,7 +78,7 @@ export const volumeDiscard: StreamCommand<DiscardOrder, string> = defineStreamCo
   input: (v) =>
     v.lazy((order) =>
       fieldOf(order, "pool") === undefined
-        ? v.strictObject({ claim: claimField(v) })
+        ? v.strictObject({ claim: claimField(v), history: v.optional(v.boolean()) })
         : v.strictObject({ pool: volumeIdField(v) }),
     ),
 });

@@ -19,7 +19,7 @@ import { serveClaim } from "./commands/claim-requests.ts";
 import { type CommandContext, requireRecord } from "./commands/context.ts";
 import { convert } from "./commands/convert.ts";
 import { describe } from "./commands/describe.ts";
-import { discardPool, discardSetAside } from "./commands/discard.ts";
+import { discardHistory, discardPool, discardSetAside } from "./commands/discard.ts";
 import { failOver } from "./commands/failover.ts";
 import { HandOvers } from "./commands/hand-over.ts";
 import { moveStandby } from "./commands/move.ts";
@@ -176,7 +176,8 @@ export class RunningStandby implements StandbyAccess {
 
   discard(order: DiscardOrder, signal: AbortSignal): Promise<string> {
     const context = this.#command(signal);
-    return "pool" in order ? discardPool(context, order.pool) : discardSetAside(context, order.claim);
+    if ("pool" in order) return discardPool(context, order.pool);
+    return order.history === true ? discardHistory(context, order.claim) : discardSetAside(context, order.claim);
   }
 
   verify(claim: ClaimName, signal: AbortSignal): AsyncIterable<string> {

@@ -84,6 +84,7 @@ test.each<[string, Partial<Report>, Partial<Report>]>([
   ["No file is known to be lost", { damage: strayBlocks }, damaged],
   ["its files exceed its size", { usedBytes: 2 ** 31 }, idle],
   ["over 85 % full", { usedBytes: 2 ** 30 }, idle],
+  ["on node a is out of room: its disk is full", { lackOfRoom: "its disk is full" }, idle],
   ["standby b is short of room, and cannot grow: no space", idle, { lackOfRoom: "no space" }],
 ])("health says: %s", (text, a, b) => {
   const { problems } = decide(recordWith(), situation({ a: primary(5, a), b: standby(5, b) })).record;

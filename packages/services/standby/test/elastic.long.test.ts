@@ -79,7 +79,7 @@ describe.skipIf(!canRun)("a volume without a limit", { timeout: 180_000 }, () =>
   });
 
   test("gets ENOSPC and no failed write once another program has filled the disk, and has room again afterwards", async () => {
-    const { folder, pool, role } = await primaryOf(unlimited, "ext4");
+    const { folder, role } = await primaryOf(unlimited, "ext4");
     const live = (await role.admit(async () => undefined)) as string;
     shell(`${folder}/standby`, fill);
     await expect.poll(() => freeMebibytes(live), patiently).toBeLessThan(256);

@@ -2,11 +2,12 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { LeaseId } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
+import { withoutHistory } from "../src/core/history.ts";
 import type { KeptPoint } from "../src/core/points.ts";
 import { defaultTiers } from "../src/core/retention.ts";
 import { mebibyte } from "../src/core/space.ts";
 import { PointKeeper } from "../src/node/point-keeper.ts";
-import type { PrimaryRole } from "../src/node/primary-role.ts";
+import { PrimaryRole } from "../src/node/primary-role.ts";
 import type { Store } from "../src/node/store.ts";
 import { damage, holderPair, shell } from "./holder-pair.ts";
 import { backings, canRun, contextOf, primaryOf, wasteBlocks } from "./real-pools.ts";
@@ -146,6 +147,26 @@ describe.skipIf(!canRun)("the history of a volume", { timeout: 120_000 }, () => 
       expect((await node.verify())?.damage).toBeUndefined();
       expect(points().map((point) => versionIn(node, point))).toEqual([1, 2, 3]);
     }
+  });
+
+  test("is discarded on both nodes, and its numbers go on", async () => {
+    const { a, b, take, publish, record, points } = await withPod();
+    for (const version of [1, 2]) await take(version);
+    publish(withoutHistory(record()));
+    await expect.poll(() => [a, b].map((one) => one.report().snapshots.length), patiently).toEqual([1, 1]);
+    await take(3);
+    expect(points().map(({ number }) => number)).toEqual([3]);
+  });
+
+  test("leaves no snapshot behind on a single machine once it is discarded", async () => {
+    const { pool } = await primaryOf();
+    const context = await contextOf(pool, { settings, standbys: [] });
+    let record = context.record();
+    const role = new PrimaryRole({ ...context, record: () => record });
+    record = withoutHistory({ ...record, history: [await role.takePoint({ reason: "update" })] });
+    await role.step();
+    expect(context.store.state.snapshots).toEqual([]);
+    expect(await role.takePoint({ reason: "manual" })).toMatchObject({ number: 2 });
   });
 
   test("shows a point read-only until the reader is done, also if the history is turned off", async () => {

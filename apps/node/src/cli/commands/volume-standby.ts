@@ -96,20 +96,34 @@ const failoverCommand: CommandSpec = {
 
 const discardCommand: CommandSpec = {
   path: ["volume", "discard"],
-  summary: "delete the writes that failovers of a claim have set aside, or a pool that no volume uses",
+  summary: "delete the writes that failovers of a claim have set aside, its history, or a pool that no volume uses",
   arguments: [{ name: "CLAIM", required: false }],
-  flags: [{ name: "pool", value: "ID", summary: "as revoada df names it" }, yesFlag, namespaceFlag, ...clientFlags],
+  flags: [
+    { name: "history", summary: "delete all points of the claim instead" },
+    { name: "pool", value: "ID", summary: "as revoada df names it" },
+    yesFlag,
+    namespaceFlag,
+    ...clientFlags,
+  ],
   examples: [{ command: "revoada volume discard shop/db", meaning: "the volume itself and its copies stay" }],
   run: async (invocation) => {
     const [claim] = invocation.arguments;
     const pool = invocation.value("pool");
     if ((claim === undefined) === (pool === undefined)) throw new CliValueError("give either CLAIM or --pool ID");
+    const history = invocation.has("history");
+    if (history && pool !== undefined) throw new CliValueError("--history needs CLAIM, not --pool");
     if (pool !== undefined) {
       const losses = [{ what: `the pool ${pool}, with its files and points`, backup: "unknown" } as const];
       const confirm = () => confirmLoss(invocation, { heading: "this deletes", losses }, "Delete it?");
       return printLines(invocation, volumeDiscard, { pool }, confirm);
     }
     const name = parseClaim(invocation, claim ?? "");
+    if (history) {
+      const losses = [{ what: `all points of ${name.namespace}/${name.name}`, backup: "none" } as const];
+      const notes = ["the files stay as they are, and can no longer be rolled back"];
+      const confirm = () => confirmLoss(invocation, { heading: "this deletes", losses, notes }, "Delete them?");
+      return printLines(invocation, volumeDiscard, { claim: name, history }, confirm);
+    }
     if (hasConsent(invocation)) return printLines(invocation, volumeDiscard, { claim: name });
     const lost = await withNode(invocation, (node) => lostByDiscard(invocation, node, name));
     // A node that was too slow for the list could still answer the order, and delete what nobody has seen.

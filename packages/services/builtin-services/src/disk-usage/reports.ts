@@ -38,7 +38,7 @@ export interface MachineUsage extends NamedAmounts {
 
 /** Data that no app reads, and how to delete it. */
 export interface Removable {
-  readonly kind: "failover" | "restore" | "deletion" | "unused";
+  readonly kind: "failover" | "restore" | "deletion" | "unused" | "history";
   readonly app: string;
   /** The claim, path or Compose project that it comes from, if that is known. */
   readonly source?: string | undefined;

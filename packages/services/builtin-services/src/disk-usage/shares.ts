@@ -19,12 +19,14 @@ import type { NodeUsage, PathUsage } from "./node-usage.ts";
 import { nameOf, noApp, type Owners } from "./owners.ts";
 import type { Amounts, Removable } from "./reports.ts";
 
+/** A smaller history is worth more than its room. */
+const largeHistoryBytes = 256 * 2 ** 20;
 const deletionLabel = "compose.revoada.dev/deletion";
 
 /** What one thing takes on one node. */
 export interface Share extends Partial<Omit<Amounts, "totalBytes">> {
   readonly app: string;
-  /** Describes its `setAsideBytes`. */
+  /** Describes its `setAsideBytes`, or else its `historyBytes`. */
   readonly removable?: Omit<Removable, "app" | "nodes" | "bytes"> | undefined;
 }
 
@@ -95,7 +97,13 @@ function poolShares(scene: Scene, pool: PoolUsage): readonly Share[] {
     const removable =
       hasSetAside && source !== undefined ? ({ kind: "failover", source, command } as const) : undefined;
     const ofFiles = dataBytes > 0 ? claimShares(scene, source, pool.livePath, dataBytes) : [];
-    return [...ofFiles, { app, historyBytes, copyBytes, setAsideBytes, spareBytes, removable }];
+    const isLarge = historyBytes >= largeHistoryBytes && source !== undefined;
+    const points = isLarge ? ({ kind: "history", source, command: `${command} --history` } as const) : undefined;
+    return [
+      ...ofFiles,
+      { app, historyBytes, removable: points },
+      { app, copyBytes, setAsideBytes, spareBytes, removable },
+    ];
   }
   const common = { source, pool: id, command: `revoada volume discard --pool ${id}` };
   if (state === "unused") return [{ app, setAsideBytes, removable: { kind: "unused", ...common } }];

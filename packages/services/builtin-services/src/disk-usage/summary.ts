@@ -40,7 +40,7 @@ function appsOf(shares: readonly PlacedShare[], listed: readonly App[]): readonl
 
 /** One entry for each command. A pool with lost writes on one node stays on all. */
 function removableOf(shares: readonly PlacedShare[], isStale: boolean): readonly Removable[] {
-  const all = shares.flatMap(({ app, node, setAsideBytes = 0, removable }) =>
+  const all = shares.flatMap(({ app, node, historyBytes = 0, setAsideBytes = historyBytes, removable }) =>
     removable === undefined ? [] : { app, node, setAsideBytes, removable },
   );
   const groups = Map.groupBy(

@@ -1,7 +1,8 @@
-/** `revoada volume discard`. Both functions resolve with lines for the operator. */
+/** `revoada volume discard`. The functions resolve with lines for the operator. */
 import { allStored, type ClaimName, claimText, VolumeError } from "@revoada/pod-host/internal/volumes";
 import { usableObject } from "@revoada/workload/internal/controller";
 import { standbyIdOf } from "@revoada/workload/internal/objects";
+import { withoutHistory } from "../core/history.ts";
 import { asDeleted, holdersOf } from "../core/record.ts";
 import { readRecord } from "../records.ts";
 import { refuse } from "../requests.ts";
@@ -20,6 +21,18 @@ export async function discardSetAside(context: CommandContext, claim: ClaimName)
     lines.push(...paths.map((path) => `deleted ${path} on node ${node}`));
   }
   return lines.join("\n") || `no writes to ${claimText(claim)} are set aside`;
+}
+
+export async function discardHistory(context: CommandContext, claim: ClaimName): Promise<string> {
+  const { id } = await recordOfClaim(context, claim);
+  let count = 0;
+  await changeRecord(context, id, (record) => {
+    if (record.pendingRollback !== undefined) refuse(`${claimText(claim)} is being rolled back. Try again later`);
+    count = record.history?.length ?? 0;
+    return count === 0 ? record : withoutHistory(record);
+  });
+  if (count === 0) return `${claimText(claim)} has no points`;
+  return `deleted ${count === 1 ? "1 point" : `${count} points`} of ${claimText(claim)}; the room returns within a few minutes`;
 }
 
 /** Deletes the pools of data that no PersistentVolume names, and those on nodes that a record does not name. */

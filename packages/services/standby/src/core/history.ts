@@ -17,6 +17,11 @@ export function lastNumberOf({ lastPoint = 0, history }: VolumeRecord): number {
   return Math.max(lastPoint, history?.at(-1)?.number ?? 0);
 }
 
+/** Ends all points. The last number stays, or the holders would take them for forgotten, and bring them back. */
+export function withoutHistory(record: VolumeRecord): VolumeRecord {
+  return { ...record, history: [], lastPoint: lastNumberOf(record), shortened: undefined };
+}
+
 /** The ledger that a holder should have under a record. */
 export function nextLedger(record: VolumeRecord, ledger: Ledger | undefined): Ledger {
   const recorded = lastNumberOf(record);

@@ -126,11 +126,13 @@ function faultsOf(record: VolumeRecord, situation: Situation): readonly (string 
   if (state === "damaged" || (state === "silent" && isAway)) return [describeAbsence(record, situation)];
   const failure = situation.reports.get(record.primary)?.failure;
   if (failure !== undefined) return [`claim ${nameOf(record)} on node ${record.primary}: ${failure}`];
+  const lack = situation.reports.get(record.primary)?.lackOfRoom;
+  const ofRoom = lack && `claim ${nameOf(record)} on node ${record.primary} is out of room: ${lack}. See revoada df`;
   const ofGrowth = [...situation.reports].map(
     ([node, { growthFailure }]) =>
       growthFailure && `claim ${nameOf(record)} cannot grow on node ${node}: ${growthFailure}`,
   );
-  return [shortage(record, situation), ...ofGrowth, ...standbyFaults(record, situation)];
+  return [shortage(record, situation), ofRoom, ...ofGrowth, ...standbyFaults(record, situation)];
 }
 
 /** Why a failover that the class asks for would not happen. */
@@ -162,14 +164,9 @@ function noticesOf(record: VolumeRecord, situation: Situation): readonly string[
     const { fitsPods, obstacle: passing } = situation.members.get(node) ?? {};
     if (fitsPods === true && passing?.isLasting === false && !record.settings.isCopyOptional)
       notices.push(`the pods of ${name} do not fit on its standby ${node} at present (${passing.reason})`);
-  }
-  for (const node of holdersOf(record)) {
     const lack = situation.reports.get(node)?.lackOfRoom;
-    const place = node === record.primary ? "node" : "its standby";
     if (lack !== undefined)
-      notices.push(
-        `the pool of ${name} on ${place} ${node} is short of room, and cannot grow: ${lack}. See revoada df`,
-      );
+      notices.push(`the pool of ${name} on its standby ${node} is short of room, and cannot grow: ${lack}`);
   }
   notices.push(...limitNotices(record, situation));
   for (const node of holdersOf(record)) {

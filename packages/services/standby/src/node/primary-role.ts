@@ -69,7 +69,7 @@ export class PrimaryRole implements Role {
     return {
       limitBytes: this.#limitBytes,
       usedBytes: this.#space.fileBytes,
-      lackOfRoom: this.#space.limit.isDiskFull ? this.#space.limit.obstacle : undefined,
+      lackOfRoom: this.#space.hasReachedDiskEnd ? this.#space.limit.obstacle : undefined,
       history: this.#points.report(),
     };
   }
@@ -346,6 +346,8 @@ export class PrimaryRole implements Role {
     const { store, record } = this.#context;
     const parents = record().standbys.flatMap(({ node, snapshot }) => [snapshot, this.#offered.get(node)]);
     const inUse = [...this.#sending].flatMap(({ snapshot, parent }) => [snapshot, parent]);
-    return [store.state.newest, ...parents, ...inUse, ...this.#points.snapshots];
+    // Without a standby, no later snapshot may come to replace it, and it would keep deleted files.
+    const isNeeded = record().standbys.length > 0 || store.state.closed !== undefined;
+    return [isNeeded ? store.state.newest : undefined, ...parents, ...inUse, ...this.#points.snapshots];
   }
 }

@@ -50,6 +50,7 @@ export class PrimarySpace {
   #takenBytes: number | undefined;
   #isMeasuring = false;
   #isLow = false;
+  #freeBytes = Number.POSITIVE_INFINITY;
   #isCompactionDue = false;
   #failedPasses = 0;
   /** From when a backup or a move began to need snapshots. */
@@ -76,6 +77,11 @@ export class PrimarySpace {
   /** The size of the files, when they were last measured. */
   get fileBytes(): number | undefined {
     return this.#fileBytes;
+  }
+
+  /** True if its program is about to get `ENOSPC` from a full disk, or has. */
+  get hasReachedDiskEnd(): boolean {
+    return this.limit.isDiskFull && this.#freeBytes < headroomBytes / 2;
   }
 
   /** Says that the files have changed. The pool does not show a deletion while a snapshot keeps the blocks. */
@@ -173,6 +179,7 @@ export class PrimarySpace {
     const measuredBytes = this.#fileBytes ?? 0;
     const addedBytes = Math.max(0, before.usedBytes + before.pendingBytes - this.#measuredAtBytes);
     const space = await this.limit.forFiles(before, { measuredBytes, mostBytes: measuredBytes + addedBytes });
+    this.#freeBytes = space.freeBytes;
     if (space.pendingBytes > Math.max(burst.bytes, space.freeBytes / 4)) void this.#committing.run();
     this.#isCompactionDue ||= this.#isWorthCompacting(space, addedBytes);
     if (this.#isCompactionDue && isBusy() && nowMs >= this.#compactAfterMs) void this.#compacting.run();
