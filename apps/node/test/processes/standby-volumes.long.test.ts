@@ -145,7 +145,7 @@ describe.skipIf(!canRun)("a standby volume", () => {
     expect((await a.run("volume failover data-db-0", 1)).err).toMatch(/lacks up to \d+ s of writes[^]*--yes/);
     // No new pod comes that could tell the incident of the loss.
     await cluster.kubectl("scale", "statefulset/db", "--replicas=0");
-    expect((await a.run(command)).out).toMatch(/is on node a; up to \d+ s of writes were lost. If node b still runs/);
+    expect((await a.run(command)).out).toMatch(/is on node a; up to \d+ s of writes were lost. If node b .* lost too/);
     await expect.poll(async () => (await cluster.kubectl("get", "pods")).out).not.toContain("db-0");
     await expect
       .poll(async () => (await a.run("incidents")).out)

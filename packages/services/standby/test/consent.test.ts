@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { describeAcceptedLoss } from "../src/commands/failover.ts";
 import { decide } from "../src/core/decide.ts";
 import { tracksJobs } from "../src/core/jobs.ts";
 import type { VolumeRecord } from "../src/core/record.ts";
@@ -49,6 +50,14 @@ describe("a silent primary whose pod runs on", () => {
     expect(decide(accepting(record), cut(runsOn, 70_000))).toMatchObject({ lostMs: 70_000, nodes: ["b"] });
   });
 
+  test("is reported with the loss that was agreed to, and with what the pod may have added", () => {
+    const { record } = decide(manual, cut(runsOn));
+    expect(describeAcceptedLoss(record, 70_000)).toMatch(
+      /^up to 15 s of writes were lost. If node a still runs the pod, its writes since then are lost too/,
+    );
+    expect(describeAcceptedLoss(record, 2_000), "a later copy has come").toMatch(/^up to 2 s /);
+  });
+
   test("loses it by consent also if the standby has got a later copy since", () => {
     const { record } = decide(manual, cut(runsOn));
     const later = situation({ b: standby(6, { ageMs: 2_000 }) }, { stranded: runsOn });
@@ -93,5 +102,6 @@ describe("a silent primary whose pod is paused", () => {
     const { record, wait } = decide(recordWith(), cut(paused, 70_000));
     expect(wait).toMatch(/up to 70 s of writes, and maxLoss is 60 s/);
     expect(decide(accepting(record), cut(paused, 9e6)).lostMs).toBe(70_000);
+    expect(describeAcceptedLoss(record, 70_000)).toBe("up to 70 s of writes were lost");
   });
 });

@@ -3,6 +3,7 @@ import { type ClaimName, claimText, readClaim, VolumeError } from "@revoada/pod-
 import { sleepOrThrow } from "@revoada/utils";
 import { failoversOf, ifGone, splitRemedy, toAcceptLoss } from "@revoada/workload/internal/objects";
 import { hasSession } from "../controller/session.ts";
+import { provenLossMs } from "../core/loss-bound.ts";
 import type { VolumeRecord } from "../core/record.ts";
 import { refuse } from "../requests.ts";
 import { changeRecord, type CommandContext, pollMs, recordOfClaim, requireRecord } from "./context.ts";
@@ -73,13 +74,20 @@ function afterReturn(node: string): string {
   return `If node ${node} still runs the pod, it does so until it is back. It then kills the pod, and sets its writes aside`;
 }
 
+/** The loss to which the operator has agreed. `notedMs` also counts the time since, in case the machine is only cut off. */
+export function describeAcceptedLoss(before: VolumeRecord, notedMs: number): string {
+  const lost = (ms: number): string => `up to ${Math.ceil(ms / 1000)} s of writes were lost`;
+  if (before.outage?.mayGrow !== true) return lost(notedMs);
+  const agreedMs = Math.min(provenLossMs(before) ?? notedMs, notedMs);
+  const since = `If node ${before.primary} still runs the pod, its writes since then are lost too`;
+  return `${lost(agreedMs)}. ${since}. Once the node is back, it kills the pod, and sets those writes aside`;
+}
+
 /** The failover has noted its loss on the volume. */
 async function describeLoss(context: CommandContext, before: VolumeRecord): Promise<string> {
   const { volume } = await readClaim(context, before.claim);
   const failover = volume && failoversOf(volume.object).findLast(({ from }) => from === before.primary);
-  if (failover === undefined) return "nothing was lost";
-  const loss = `up to ${Math.ceil(failover.lostWritesMs / 1000)} s of writes were lost`;
-  return before.outage?.mayGrow === true ? `${loss}. ${afterReturn(before.primary)}` : loss;
+  return failover === undefined ? "nothing was lost" : describeAcceptedLoss(before, failover.lostWritesMs);
 }
 
 /** Resolves with a sentence for the operator. */
