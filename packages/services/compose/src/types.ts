@@ -114,6 +114,8 @@ export interface ClusterFacts {
   readonly claims: readonly KubernetesObject[];
   /** Why no claim can get a standby volume. New claims are local then. */
   readonly whyNoPools?: string | undefined;
+  /** The names of the StorageClasses. Undefined if the caller may not list them. */
+  readonly classNames?: readonly string[] | undefined;
   /** The default StorageClass. New claims get one that an administrator has put in the place of `local-path`. */
   readonly defaultClass?: string | undefined;
   /** The node that absolute paths and devices mean: the caller's machine if it is a node, or the only node. */

@@ -98,6 +98,14 @@ describe("an existing claim", () => {
   ])("of the class %s cannot get %s", (className, storageClass, message) => {
     expect(refusals(app, { flags: { storageClass }, cluster: onClass(className) })).toContain(message);
   });
+
+  test("is offered a conversion only to a class that exists", () => {
+    const cluster = { ...onClass("compose"), classNames: ["compose", "local-path", "nas"] };
+    const answer = (storageClass: string) => refusals(app, { flags: { storageClass }, cluster });
+    expect(answer("localpath")).toContain("there is no StorageClass localpath, known: compose, local-path, nas");
+    expect(answer("localpath")).not.toContain("volume convert");
+    expect(answer("nas")).toContain("revoada volume convert shop/data --class nas");
+  });
 });
 
 describe("no pool can be had", () => {

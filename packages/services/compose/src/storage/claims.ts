@@ -77,6 +77,11 @@ export function hasMaxLoss({ metadata }: KubernetesObject): boolean {
   return metadata.annotations?.[maxLossAnnotation] !== undefined;
 }
 
+/** The refusal of a class that the cluster lacks. */
+export function noSuchClass(name: string, known: readonly string[]): string {
+  return `there is no StorageClass ${name}, known: ${known.join(", ")}`;
+}
+
 function wantedOf({ settings, report, options }: Context, name: string, prefix: string): Wanted {
   const subject = `claim ${name}`;
   const existing: PersistentVolumeClaim | undefined = options.cluster?.claims.find((one) => one.metadata.name === name);
@@ -121,7 +126,7 @@ function classOfNewClaim({ report, options: { cluster } }: Context, wanted: Want
 }
 
 /** The class of a claim is immutable, and another claim would be empty. So the cluster converts it. */
-function conversionOf({ report, namespace }: Context, wanted: Wanted): ClaimConversion | undefined {
+function conversionOf({ report, namespace, options }: Context, wanted: Wanted): ClaimConversion | undefined {
   const { name, subject, existing, otherClass, maxLossSeconds, demand } = wanted;
   if (existing === undefined) return undefined;
   const present = existing.spec?.storageClassName ?? localClass;
@@ -131,6 +136,9 @@ function conversionOf({ report, namespace }: Context, wanted: Wanted): ClaimConv
     const restore = `revoada backup restore --namespace ${namespace} --class ${namespace}/${name}=${localClass}`;
     return report.refuse(subject, `has the class ${present}. To make it local, back it up, and run: ${restore}`);
   }
+  const known = options.cluster?.classNames;
+  if (otherClass !== undefined && known?.includes(otherClass) === false)
+    return report.refuse(subject, noSuchClass(otherClass, known));
   if (otherClass !== undefined)
     return report.refuse(subject, `its class cannot change here. If ${otherClass} is a standby class, run: ${command}`);
   const earlierSeconds = earlierComposeMaxLoss(present);

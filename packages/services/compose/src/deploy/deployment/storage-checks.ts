@@ -12,7 +12,7 @@ import {
   standbyFeature,
   type StorageClass,
 } from "@revoada/workload/internal/objects";
-import { hasOwnClass, isLocal, ownClass } from "../../storage/claims.ts";
+import { hasOwnClass, isLocal, noSuchClass, ownClass } from "../../storage/claims.ts";
 import type { ClusterFacts, Translation } from "../../types.ts";
 import { refusal } from "../api/errors.ts";
 import { type ProjectApi, unlessForbidden } from "../api/project-api.ts";
@@ -22,10 +22,7 @@ import { claimsIn } from "../data/claims.ts";
 import type { LocalData } from "../local/local-data.ts";
 
 /** What the cluster offers a project's claims. */
-export interface StorageFacts extends Pick<ClusterFacts, "whyNoPools" | "defaultClass"> {
-  /** The names of the StorageClasses. Undefined if the caller may not list them. */
-  readonly classNames: readonly string[] | undefined;
-}
+export type StorageFacts = Pick<ClusterFacts, "whyNoPools" | "classNames" | "defaultClass">;
 
 /** Whether a machine has root and Btrfs shows only when it is asked for a volume. */
 function whyNoNodeHasPools(nodes: readonly Node[]): string | undefined {
@@ -75,7 +72,7 @@ export function missingClasses(
   const known = [...new Set([...own.map(({ metadata }) => metadata.name), ...classNames])];
   const usable = new Set([...known, localClass, ...liveClaims.map(({ spec }) => spec?.storageClassName)]);
   for (const name of claimsIn(translation).flatMap(({ spec }) => spec?.storageClassName ?? []))
-    if (!usable.has(name)) throw refusal(`there is no StorageClass ${name}, known: ${known.join(", ")}`);
+    if (!usable.has(name)) throw refusal(noSuchClass(name, known));
   return own.filter(({ metadata }) => !classNames.includes(metadata.name));
 }
 
