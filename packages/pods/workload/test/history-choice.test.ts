@@ -107,7 +107,7 @@ describe("chooseRollback", () => {
 
   test("a history with one point or none says so, and why it is empty", () => {
     expect(() => chooseRollback({ points: [update] }, { to: "99" }, nowMs)).toThrow("has only point 5");
-    expect(() => chooseRollback({ points: [] }, {}, nowMs)).toThrow(/anew with a restore.*backup list/);
+    expect(() => chooseRollback({ points: [] }, {}, nowMs)).toThrow(/next update takes one.*backup list/);
     const shortened = { points: [], warnings: ["it has lost 1 point early"] };
     expect(() => chooseRollback(shortened, {}, nowMs)).toThrow(/given way.*backup list/);
   });

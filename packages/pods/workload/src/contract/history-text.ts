@@ -18,9 +18,10 @@ export function describePoint({ number, atMs, reason }: HistoryPoint): string {
 
 /** Why a history has no points. The warning about those that have given way lasts only for a day. */
 export function describeEmpty({ warnings = [] }: History): string {
-  const backups = "For earlier data, run on a master: revoada backup list";
-  if (warnings.length > 0) return `all points of the history have given way, as revoada health explains. ${backups}`;
-  return `the history has no points now. It begins anew with a restore or a conversion. ${backups}`;
+  const backups = "run on a master: revoada backup list";
+  if (warnings.length > 0)
+    return `all points of the history have given way, as revoada health explains. For earlier data, ${backups}`;
+  return `the history has no points yet. The next update takes one. For data from before a restore or a conversion, ${backups}`;
 }
 
 /** One row for each point, in their order. */
