@@ -24,6 +24,16 @@ describe("a table", () => {
     ).toBe("KIND       NAME\nConfigMap  a\nPod\n");
   });
 
+  test("lets a cell that is too long for its column move only its own row", () => {
+    const rows = [
+      ["running", "80"],
+      ["waiting for node a", "5432"],
+    ];
+    expect(renderTable(["STATUS", "PORTS"], rows, plain, { STATUS: 10 })).toBe(
+      "STATUS   PORTS\nrunning  80\nwaiting for node a  5432\n",
+    );
+  });
+
   test("shows untrusted text as one line without control characters", () => {
     const row = ["a\nb\u001B[2Jc", "d"];
     expect(renderTable(["NAME", "X"], [row], plain)).toBe("NAME      X\na b [2Jc  d\n");

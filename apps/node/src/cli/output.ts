@@ -65,9 +65,17 @@ export function ageOf(time: string | null | undefined, nowMs: number): string {
   return Number.isNaN(timeMs) ? "unknown" : formatAge(timeMs, nowMs);
 }
 
+/** By heading, the longest cell that widens its column. A longer one moves only the rest of its own row. */
+type MaxWidths = Readonly<Record<string, number>>;
+
 /** Renders a table with two spaces between columns and no trailing whitespace. */
-export function renderTable(headings: readonly string[], rows: readonly (readonly Cell[])[], paint: Paint): string {
-  return [...tableLines(headings, rows, paint)].join("");
+export function renderTable(
+  headings: readonly string[],
+  rows: readonly (readonly Cell[])[],
+  paint: Paint,
+  maxWidths?: MaxWidths,
+): string {
+  return [...tableLines(headings, rows, paint, maxWidths)].join("");
 }
 
 /** The lines of {@link renderTable}, each with its line break. */
@@ -75,15 +83,19 @@ export function* tableLines(
   headings: readonly string[],
   rows: readonly (readonly Cell[])[],
   paint: Paint,
+  maxWidths?: MaxWidths,
 ): Generator<string, void, undefined> {
   const widths = headings.map((heading, column) =>
-    rows.reduce((width, row) => Math.max(width, cellText(row[column] ?? "").length), heading.length),
+    rows.reduce((width, row) => {
+      const { length } = cellText(row[column] ?? "");
+      return length > (maxWidths?.[heading] ?? Infinity) ? width : Math.max(width, length);
+    }, heading.length),
   );
   const line = (cells: readonly Cell[], decorate: (cell: Cell, text: string) => string): string =>
     cells
       .map((cell, column) => {
         const text = cellText(cell);
-        const gap = column === cells.length - 1 ? "" : " ".repeat((widths[column] ?? 0) - text.length + 2);
+        const gap = column === cells.length - 1 ? "" : " ".repeat(Math.max(0, (widths[column] ?? 0) - text.length) + 2);
         return decorate(cell, text) + gap;
       })
       .join("")

@@ -7,6 +7,8 @@ import { warn } from "./messages.ts";
 import { withProject } from "./open-project.ts";
 
 const headings = ["SERVICE", "IMAGE", "NODE", "RESTARTS", "AGE", "STATUS", "PORTS"];
+/** A status can be several sentences. */
+const maxWidths = { STATUS: 40 };
 
 /** The fields of Compose's `ps --format json` that have a meaning here. */
 function asCompose(project: string, container: ContainerSummary): string {
@@ -56,6 +58,10 @@ export async function ps(invocation: Invocation): Promise<void> {
     one.status,
     one.ports.join(", "),
   ]);
-  show(invocation, { containers, urls }, (paint) => renderTable(headings, rows, paint) + [...urls, ""].join("\n"));
+  show(
+    invocation,
+    { containers, urls },
+    (paint) => renderTable(headings, rows, paint, maxWidths) + [...urls, ""].join("\n"),
+  );
   if (invocation.value("output") === undefined) for (const text of warnings) warn(io, text);
 }
