@@ -96,7 +96,7 @@ export class PathRestore {
       if (former === undefined) continue;
       const { node = "", path } = entry;
       await noteReplaced(job.host, [{ name: `${node}:${path}`, uid: `${node}:${path}`, node, place: former }]);
-      this.notes.push(`the former files of ${placeOf(entry)} stay in ${former} ${untilExpiry}`);
+      this.notes.push(`the former files of ${placeOf(entry)} stay ${untilExpiry}, in ${former}`);
     }
     for (const pod of await this.#podsOn(this.entries)) this.#holders.set(pod.metadata.uid, pod);
   }
