@@ -232,7 +232,9 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
   test("down --purge deletes the data, and only the blocks that need a DNS provider or other machines are left", async () => {
     await onWorkstation(agreeing(compose.next("on the workstation")));
     await expect(visitor.read()).rejects.toThrow("curl: (");
-    expect(await anyMachine().run("revoada volume ls")).not.toContain("gitea/");
+    expect(await anyMachine().run("revoada volume ls")).toMatch(
+      /^no claims\n[^]*what a restore replaced of gitea\/data/,
+    );
     expect([https, compose, updates, backups, restore, deadMachine].flatMap(({ rest }) => rest)).toEqual([
       https.find("on any machine, without port 80"),
       expect.stringMatching(/^error BACKUP_REFUSED/),
