@@ -1,11 +1,11 @@
 /** The apps on three packaged nodes, each on a standby volume with one copy. */
-import { globSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { pause } from "../host.ts";
 import { startOrDispose } from "../leftovers.ts";
 import type { Installation } from "../packaged.ts";
 import { StandbyCluster } from "../standby/cluster.ts";
-import { imagesOf } from "../standby/pools.ts";
+import { devicesOf, imagesOf } from "../standby/pools.ts";
 import { type App, appCount, apps, composeFileOf, visit } from "./app.ts";
 import type { Side } from "./side.ts";
 
@@ -33,9 +33,16 @@ function reservedBytesOf(image: string): number {
 
 /** The seventh field of a device's `stat` counts the sectors that were written. */
 function writtenBytesOf(image: string): number {
-  const link = globSync("/sys/block/loop*/loop/backing_file").find((one) => readFileSync(one, "utf8").trim() === image);
-  if (link === undefined) throw new Error(`no loop device has ${image}`);
-  return 512 * Number(readFileSync(join(link, "../../stat"), "utf8").trim().split(/\s+/)[6]);
+  const [device] = devicesOf(image);
+  if (device === undefined) throw new Error(`no loop device has ${image}`);
+  return (
+    512 *
+    Number(
+      readFileSync(`/sys/block/${basename(device)}/stat`, "utf8")
+        .trim()
+        .split(/\s+/)[6],
+    )
+  );
 }
 
 export class RevoadaSide implements Side, AsyncDisposable {

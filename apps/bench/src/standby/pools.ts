@@ -28,7 +28,8 @@ function mountPointOf(image: string): string {
   return image.replace(/\.img$/, "");
 }
 
-function devicesOf(image: string, ...columns: readonly string[]): readonly string[] {
+/** The loop devices that have an image, each with these columns of `losetup`. */
+export function devicesOf(image: string, ...columns: readonly string[]): readonly string[] {
   const output = ["NAME", ...columns].join(",");
   const lines = command("losetup", ["--associated", image, "--noheadings", "--raw", "--output", output]);
   return lines.split("\n").filter((line) => line !== "");
