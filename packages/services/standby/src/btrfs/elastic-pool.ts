@@ -55,6 +55,8 @@ export class ElasticPool implements PoolSpace {
   #limitBytes: number | undefined;
   #lastSpace: OwnSpace | undefined;
   #pulseBytes = 0;
+  /** False for the new pool of a small copy, which has all its blocks and gets no larger by itself. */
+  #mayOutgrow = true;
   #borrowedBytes = 0;
   #isElastic = false;
   #chunksAtMs = Number.NEGATIVE_INFINITY;
@@ -83,6 +85,7 @@ export class ElasticPool implements PoolSpace {
   /** True if a second is too long to leave it alone. */
   needsAttention(): boolean {
     if (this.isBusy || this.#shrinker.isCutting) return true;
+    if (!this.#mayOutgrow) return false;
     const lastBytes = this.#pulseBytes;
     try {
       this.#pulseBytes = this.#image.meter.pulseBytes();
@@ -179,6 +182,7 @@ export class ElasticPool implements PoolSpace {
     const addedBytes = Math.max(0, takenBytes - Math.max(last.takenBytes, this.#shrinker.explainedBytes));
     const recentBytes = last.recentBytes / 2 ** ((atMs - last.atMs) / 1_000) + addedBytes;
     this.#written = { atMs, takenBytes, recentBytes };
+    this.#mayOutgrow = sizeBytes >= leastResizeBytes || (this.#limitBytes ?? sizeBytes) > sizeBytes;
     // A node that has just started may not know its cluster's version yet.
     this.#isElastic ||= allocation !== undefined && (isSparse || this.#disk.isElastic());
     const endBytes = allocation === undefined ? takenBytes : this.#image.estimateEnd(allocation.chunkBytes);
