@@ -30,6 +30,8 @@ function additions({ record: first = recordWith(), reports, members }: World, se
 
 const ageing = (second: number, change: Partial<Report> = {}) =>
   standby(5, { ageMs: 10_000 + 1_000 * second, ...change });
+const busy = (second: number, copy = 5) =>
+  standby(copy, { ageMs: 10_000 + 1_000 * second, receivedBytes: 9e6 * second });
 const withMaxLoss = (maxLossMs: number) => recordWith({ settings: { ...recordWith().settings, maxLossMs } });
 const copying = (second: number): Report => ({ ...noPool, hasPool: true, receivedBytes: second });
 const unsendable = `node a: ${describeUnsendable(Buffer.from("deep"), "length")}`;
@@ -43,7 +45,19 @@ test.for<readonly [string, readonly number[], World]>([
   ["gets nothing, under a short maxLoss", [5], { record: withMaxLoss(30_000), reports: (at) => ({ b: ageing(at) }) }],
   ["gets nothing, without maxLoss", [171], { record: withMaxLoss(0), reports: (at) => ({ b: ageing(at) }) }],
   ["is off, without maxLoss", [120], { record: withMaxLoss(0), reports: () => ({}) }],
-  ["is busy with large changes", [161], { reports: (at) => ({ b: ageing(at, { receivedBytes: 9e6 * at }) }) }],
+  ["is busy with one large change", [], { reports: (at) => ({ b: busy(at) }) }],
+  ["is busy with one, without maxLoss", [], { record: withMaxLoss(0), reports: (at) => ({ b: busy(at) }) }],
+  ["is busy on a bad path", [161], { reports: (at) => ({ b: busy(at) }), members: { b: { hasBadPath: true } } }],
+  [
+    "stalls within a large change, without maxLoss",
+    [420],
+    { record: withMaxLoss(0), reports: (at) => ({ b: ageing(at, { receivedBytes: 9e6 * Math.min(at, 300) }) }) },
+  ],
+  [
+    "is busy, and still behind after three copies",
+    [301],
+    { reports: (at) => ({ a: primary(20), b: busy(at, 5 + Math.floor(at / 100)) }) },
+  ],
   ["reboots on an order", [], { reports: () => ({}), members: { b: { isRebooting: true } } }],
   ["is refused a file", [], { reports: (at) => ({ b: ageing(at, { failure: unsendable }) }) }],
   ["keeps up", [], { reports: (at) => ({ b: standby(5, { ageMs: 1_000 * (at % 14) }) }) }],

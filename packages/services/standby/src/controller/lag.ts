@@ -8,6 +8,8 @@ import { Durations } from "./durations.ts";
 const leastSilenceMs = 3_000;
 /** About 0.5 MB/s. A standby that gets its changes this fast has a working path, and a full copy elsewhere would only slow it. */
 const busyBytesPerMs = 500;
+/** A large write takes up to this many transfers: the one in which it begins, the one in which it ends, and the rest. */
+const catchUpCopies = 3;
 /** Standbys that fall behind twice within this time are expected to do so again. */
 const relapseMs = 600_000;
 
@@ -15,6 +17,9 @@ interface Progress {
   readonly receivedBytes: number;
   readonly seenAtMs: number;
   readonly busyAtMs: number;
+  readonly snapshot: string | undefined;
+  /** The number of copies that it has got since it fell behind. */
+  readonly lateCopies: number;
 }
 
 export type Lag = Pick<Situation, "lagging" | "isUnsteady" | "overdueInMs">;
@@ -35,7 +40,12 @@ export class LagTimer {
       ({ node }) => isSending(record, situation) && situation.members.get(node)?.isRebooting !== true,
     );
     const behind = served.filter((one) => isBehind(record, one, situation)).map(({ node }) => node);
-    const lasting = [...this.#behind.update(behind, nowMs)].filter(([, durationMs]) => durationMs >= lostAfterMs);
+    this.#progress = new Map(
+      served.map((one) => [one.node, this.#progressOf(one, behind.includes(one.node), situation, nowMs)]),
+    );
+    const lasting = [...this.#behind.update(behind, nowMs)].filter(
+      ([node, durationMs]) => durationMs >= lostAfterMs && !this.#isCatchingUp(node, situation, nowMs),
+    );
     const left = [...this.#timesLeftMs(record, served, situation, nowMs)];
     const lagging = new Set([...lasting, ...left.filter(([, leftMs]) => leftMs <= 0)].map(([node]) => node));
     const isLagging = lagging.values().some((node) => situation.reports.has(node));
@@ -44,6 +54,13 @@ export class LagTimer {
     if (isLagging) this.#laggedAtMs = nowMs;
     const overdueInMs = Math.min(...left.map(([, leftMs]) => leftMs).filter((leftMs) => leftMs > 0));
     return { lagging, isUnsteady: this.#isUnsteady, overdueInMs };
+  }
+
+  /** True while a standby receives a large write at a good pace. Another node would need that and all other files. */
+  #isCatchingUp(node: string, situation: Situation, nowMs: number): boolean {
+    const { busyAtMs = Number.NEGATIVE_INFINITY, lateCopies = 0 } = this.#progress.get(node) ?? {};
+    const isHindered = isFailing(situation, node) || situation.members.get(node)?.hasBadPath === true;
+    return nowMs - busyAtMs < lostAfterMs && lateCopies < catchUpCopies && !isHindered;
   }
 
   /** By standby, the time until another copy must be begun to keep within `maxLoss`. */
@@ -63,7 +80,6 @@ export class LagTimer {
     const ageless = nodes.filter((node) => reportedAgeMs(record, node, situation) === undefined);
     const servedMs = this.#served.update(nodes, nowMs);
     const agelessMs = this.#ageless.update(ageless, nowMs);
-    this.#progress = new Map(judged.map((one) => [one.node, this.#progressOf(one, situation, nowMs)]));
     const timeLeftMs = ({ node, snapshot }: Standby): number => {
       const ageMs = reportedAgeMs(record, node, situation) ?? situation.rememberedAgesMs.get(node);
       const unknownMs = agelessMs.get(node);
@@ -80,14 +96,16 @@ export class LagTimer {
     return new Map(judged.map((one) => [one.node, timeLeftMs(one)]));
   }
 
-  #progressOf({ node, snapshot }: Standby, { reports }: Situation, nowMs: number): Progress {
-    const first = { receivedBytes: 0, seenAtMs: nowMs, busyAtMs: Number.NEGATIVE_INFINITY };
+  #progressOf({ node, snapshot }: Standby, isLate: boolean, { reports }: Situation, nowMs: number): Progress {
+    const first = { receivedBytes: 0, seenAtMs: nowMs, busyAtMs: Number.NEGATIVE_INFINITY, snapshot, lateCopies: 0 };
     const last = this.#progress.get(node) ?? first;
     const { receivedBytes = 0 } = reports.get(node) ?? {};
     // Each stream counts from zero.
     const newBytes = receivedBytes < last.receivedBytes ? receivedBytes : receivedBytes - last.receivedBytes;
     // A first copy may take as long as it needs, while it moves at all.
     const leastBytes = snapshot === undefined ? 0 : busyBytesPerMs * (nowMs - last.seenAtMs);
-    return { receivedBytes, seenAtMs: nowMs, busyAtMs: newBytes > leastBytes ? nowMs : last.busyAtMs };
+    const busyAtMs = newBytes > leastBytes ? nowMs : last.busyAtMs;
+    const lateCopies = isLate ? last.lateCopies + Number(snapshot !== last.snapshot) : 0;
+    return { receivedBytes, seenAtMs: nowMs, busyAtMs, snapshot, lateCopies };
   }
 }

@@ -86,7 +86,7 @@ export interface Situation {
   readonly primaryAwayMs: number;
   /** By standby, the age of its copy according to an earlier report. */
   readonly rememberedAgesMs: ReadonlyMap<string, number>;
-  /** The standbys that are about to miss `maxLoss`, or have been behind for `lostAfterMs`. */
+  /** The standbys that are about to miss `maxLoss`, or have been behind for `lostAfterMs` and are not catching up. */
   readonly lagging: ReadonlySet<string>;
   /** The time after which another standby will lag, unless it gets a copy. */
   readonly overdueInMs?: number | undefined;
