@@ -200,6 +200,7 @@ export {
   machineIdsOf,
   providerPrefix,
   registeredNode,
+  runtimeProblemOf,
   withRuntimeProblem,
 } from "../contract/registered-node.ts";
 export { describeLoss, ifGone, lossIn, splitRemedy, toAcceptLoss, toRestore } from "../contract/remedies.ts";

@@ -13,6 +13,7 @@ import {
   nodeOfClaim,
   type PersistentVolume,
   PodPaths,
+  runtimeProblemOf,
   type StorageClass,
   storageClassRef,
   uncheckedImage,
@@ -28,6 +29,11 @@ import type { VolumeHistory } from "./volume-history.ts";
 /** True for a node that the controllers take for lost although gossip holds it alive. It may still answer, but runs no pod of a volume. */
 export function hasLostSession(cache: ClusterCache, name: string): boolean {
   return lostSessionOf(cache.get<Node>({ kind: "Node", name })?.object) !== undefined;
+}
+
+/** True for a node whose agent cannot start, so that it neither runs its pods nor confirms their end. */
+export function lacksRuntime(cache: ClusterCache, name: string): boolean {
+  return runtimeProblemOf(cache.get<Node>({ kind: "Node", name })?.object) !== undefined;
 }
 
 /** The members, of which those that have lost their session are not alive. */

@@ -8,7 +8,7 @@ import type { Jobs, Situation } from "../core/situation.ts";
 import { recordOf, recordRef } from "../records.ts";
 import type { ControllerContext } from "./context.ts";
 import { endedJobs, storedJob } from "./jobs.ts";
-import { companionsOf, membersFor, volumesServedBy } from "./members.ts";
+import { companionsOf, lacksRuntime, membersFor, volumesServedBy } from "./members.ts";
 import { hasSessionEnded, readEpoch, readSession, readStranded } from "./session.ts";
 import { Spreader } from "./spreader.ts";
 import { VolumeHistory } from "./volume-history.ts";
@@ -51,7 +51,8 @@ export class Observer {
       history.needsConsent = isScattered ? "no standby has all volumes of its pod" : this.#needsConsent(pods, id);
     const hasEnded = attachedTo !== primary && (await hasSessionEnded(this.#context, record));
     const keepsPods = clusterAllows(this.#context.nodes, "manualFailover");
-    const isAway = keepsPods && members.get(primary)?.standing !== "alive";
+    const isStuck = lacksRuntime(cache, primary);
+    const isAway = keepsPods && (isStuck || members.get(primary)?.standing !== "alive");
     const stranded = isAway ? await readStranded(this.#context, record, unfinished) : undefined;
     const askedMs = clock.monotonicMs();
     const asked = record.isSearching ? [...members.keys()] : holdersOf(record);
@@ -61,6 +62,8 @@ export class Observer {
     );
     const wallMs = clock.wallMs();
     const reports = new Map([...others, ...(await peers.reports([primary], record))]);
+    // It would never close its term, so it counts as silent.
+    if (isStuck && reports.get(primary)?.isInUse === true) reports.delete(primary);
     const { renewedMs, mayOutlastSession } = reports.has(primary)
       ? { renewedMs: clock.monotonicMs(), mayOutlastSession: false }
       : await readSession(this.#context, record, unfinished);

@@ -241,6 +241,11 @@ export class Machine {
     return { memory: { reserveBytes: memoryReserveBytes, availableBytes: () => this.availableBytes, onPressure } };
   }
 
+  /** Leaves the daemon without an agent, as a runtime does that never starts. */
+  async stopAgent(): Promise<void> {
+    await this.#daemon?.agent[Symbol.asyncDispose]();
+  }
+
   /** Ends the daemon alone, as SIGKILL does. */
   killDaemon(): void {
     const { network, log } = this.#dependencies;
