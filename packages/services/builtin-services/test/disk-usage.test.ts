@@ -196,6 +196,27 @@ test("a node finds what du finds, also behind the link of an operator's volume",
   expect(usage.deleted[0]?.bytes).toBe(du(join(root, claim, ".revoada-deleted")));
 });
 
+test("a replaced directory that its owner has linked back into use is data, and gets no command", async () => {
+  const root = folderWith(["data/wal/1", "media.former/photos/1", "media.older/photos/1"]);
+  const path = join(root, "media");
+  const places = [`${path}.former`, `${path}.older`] as const;
+  symlinkSync(join(places[0], "photos"), path);
+  const host = { directory: join(root, "data"), service: () => undefined };
+  const order = { paths: [path, ...places], isPoolsOnly: false };
+  const usage = await measureNode(host, new DirectorySizes({ clock: virtualClock(), signal }), order);
+  const replaced = places.map((place) => ({
+    name: `a:${path}`,
+    uid: "",
+    node: "a",
+    place,
+    leftMs: 0,
+    hold: undefined,
+  }));
+  const { removable, apps } = summaryOf(usage, {}, { paths: [{ node: "a", path, namespaces: ["shop"] }], replaced });
+  expect(removable.map(({ command }) => command)).toEqual([`rm -rf ${places[1]}`]);
+  expect(apps.find(({ name }) => name === "shop")?.dataBytes).toBe(du(`${path}/`));
+});
+
 test("a measurement that is late holds up no answer, and gives the next one its figure", async () => {
   const root = folderWith(["row"]);
   const schedule: Clock["schedule"] = (_delayMs, callback) => {

@@ -1,10 +1,12 @@
 /** Measures the disk of this node. */
-import { readdir } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { readdir, realpath } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
 import type { ServiceHost } from "@revoada/fabric";
 import { type ClaimDirectory, programsKey, standbyKey } from "@revoada/pod-host/internal/keys";
 import { claimDirectories } from "@revoada/pod-host/internal/volumes";
+import { ignore } from "@revoada/utils";
 import { diskSpaceAt } from "@revoada/utils/node";
+import { isWithin } from "@revoada/utils/runtime";
 import type { DirectorySizes } from "./directory-sizes.ts";
 import type { NodeUsage, PathUsage, UsageOrder } from "./node-usage.ts";
 
@@ -38,6 +40,19 @@ function provisionOf(directory: ClaimDirectory | undefined): PathUsage["provisio
   return { claim, isNew: isStaged || Math.abs(Date.now() - createdMs) < newMs };
 }
 
+/** The paths with which another one would lose its files. */
+async function linkTargets(paths: readonly string[]): Promise<readonly string[]> {
+  const real = (path: string): Promise<string> => realpath(path).catch(ignore("it leads nowhere", path));
+  const places = await Array.fromAsync(paths, async (path) => ({
+    path,
+    own: join(await real(dirname(path)), basename(path)),
+    target: await real(path),
+  }));
+  return places
+    .filter(({ path, own }) => places.some((other) => !isWithin(other.path, path) && isWithin(other.target, own)))
+    .map(({ path }) => path);
+}
+
 async function measureFiles(
   host: Host,
   meter: DirectorySizes,
@@ -61,11 +76,17 @@ async function measureFiles(
     roots.map((root) => join(root, deletedFolder)),
   ];
   const sizes = await meter.measure(groups);
+  const linkedTo = await linkTargets(paths);
   const sum = (some: readonly string[]): number => some.reduce((total, path) => total + (sizes.get(path) ?? 0), 0);
   const ofPod = (places: typeof logs, uid: string): number =>
     sum(places.flatMap(({ pod, path }) => (pod === uid ? path : [])));
   return {
-    paths: paths.map((path) => ({ path, bytes: sum(spellings(path)), provisioned: provisionOf(own.get(path)) })),
+    paths: paths.map((path) => ({
+      path,
+      bytes: sum(spellings(path)),
+      isLinkedTo: linkedTo.includes(path),
+      provisioned: provisionOf(own.get(path)),
+    })),
     deleted: roots.map((path) => ({ path, bytes: sum([join(path, deletedFolder)]) })),
     pods: [...new Set([...logs, ...scratch].map(({ pod }) => pod))].map((uid) => ({
       uid,

@@ -140,6 +140,8 @@ function pathShares(scene: Scene, measured: PathUsage): readonly Share[] {
     owners.ofPath(node, used, facts.paths.find((one) => one.node === node && one.path === used)?.namespaces ?? []);
   const user = facts.paths.find((one) => one.node === node && isWithin(one.path, path));
   if (user !== undefined) return [{ app: ownerOfPath(user.path), dataBytes: bytes }];
+  // Its owner has gone back to it, and its files count where the link is.
+  if (measured.isLinkedTo === true) return [];
   const command = `rm -rf ${shellWord(path)}`;
   const entry = facts.replaced.find((one) => one.node === node && one.place === path);
   if (entry !== undefined) {
