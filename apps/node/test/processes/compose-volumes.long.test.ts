@@ -73,6 +73,20 @@ describe.skipIf(!canRun)("the volume of a Compose project", { timeout: 240_000 }
     await sh("revoada compose history; revoada compose down --purge --yes");
   });
 
+  test("whose conversion has failed is not restarted for another attempt, unless that is asked for", async () => {
+    const { sh, write, pods } = project("failing");
+    write({ web: server(":", stored) }, top);
+    const tooDeep = `cd /data; for level in $(seq 25); do mkdir ${"d".repeat(200)}; cd -P d*; done`;
+    await sh(`revoada compose up --storage-class local-path; ${inWeb(`(${tooDeep}) || true`)}`);
+    expect(await sh("revoada compose up --storage-class none")).toContain("keeps its local volume");
+    const before = await pods();
+    expect(await sh("revoada compose up")).toMatch(/its last conversion failed.*--force-recreate/);
+    expect(await pods()).toEqual(before);
+    await sh(`${inWeb("mv /data/d*/d*/d*/d*/d*/d*/d*/d*/d*/d* /data/rest")}; revoada compose up --force-recreate`);
+    expect(await sh(className)).toBe("compose");
+    await sh("revoada compose down --purge --yes");
+  });
+
   test("of an earlier class of Compose loses the default size, and changes its max-loss without a restart", async () => {
     const { sh, write, pods } = project("earlier");
     write({ web: server(":", stored) }, top);

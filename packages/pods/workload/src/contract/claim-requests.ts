@@ -30,6 +30,8 @@ export interface RequestState {
   readonly why?: string | undefined;
   /** The {@link wishOf} that was refused. */
   readonly wish?: string | undefined;
+  /** The conversion failed after its pods had stopped. */
+  readonly hasStoppedPods?: boolean | undefined;
 }
 
 /** Reads {@link requestStateAnnotation}. A text that is no state counts as `asked`, so the controller replaces it. */
@@ -38,9 +40,14 @@ export function requestStateOf({ metadata }: PersistentVolumeClaim): RequestStat
   if (text === undefined) return undefined;
   try {
     const value: unknown = JSON.parse(text);
-    const { phase, why, wish } = isRecord(value) ? value : {};
+    const { phase, why, wish, hasStoppedPods } = isRecord(value) ? value : {};
     const textOf = (one: unknown): string | undefined => (typeof one === "string" ? one : undefined);
-    return { phase: phases.find((one) => one === phase) ?? "asked", why: textOf(why), wish: textOf(wish) };
+    return {
+      phase: phases.find((one) => one === phase) ?? "asked",
+      why: textOf(why),
+      wish: textOf(wish),
+      hasStoppedPods: hasStoppedPods === true || undefined,
+    };
   } catch {
     return { phase: "asked" };
   }

@@ -203,6 +203,12 @@ export async function serveClaim(context: CommandContext, name: ClaimName): Prom
   } catch (error) {
     context.signal.throwIfAborted();
     if (!isFabricError(error) || !/^(VOLUME_|FABRIC_INVALID_VALUE$)/.test(error.code)) throw error;
-    await writeState(context, name, served, { phase: "refused", why: error.message, wish: wishOf(served) });
+    const hasStoppedPods = error.code === "VOLUME_COPY_FAILED" || undefined;
+    await writeState(context, name, served, {
+      phase: "refused",
+      why: error.message,
+      wish: wishOf(served),
+      hasStoppedPods,
+    });
   }
 }

@@ -98,7 +98,7 @@ async function planWith(
   const planned = found.hasNamespace ? await planSteps(api, translation, running, found.forced) : undefined;
   if (planned !== undefined)
     await checkEphemeralData(api, replacedBy(found, withFollowers(planned)), options.flags ?? {});
-  const conversions = await planConversions(api, found, options);
+  const conversions = await planConversions(api, found, withFollowers(planned ?? []), options);
   const resumed = running.filter(({ workload }) => belongsTo(found.resumed, workload)).map((live) => startStep(live));
   const completed = (steps: readonly Step[]): readonly Step[] =>
     options.noStart ? withoutStarts(steps) : [...resumed, ...steps];

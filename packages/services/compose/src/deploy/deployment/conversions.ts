@@ -5,6 +5,7 @@ import {
   convertToAnnotation,
   isPodFinished,
   type PersistentVolumeClaim,
+  requestStateOf,
 } from "@revoada/workload/internal/objects";
 import type { Pod } from "@revoada/workload/objects";
 import { hasOwnClass, isLocal, ownClass } from "../../storage/claims.ts";
@@ -51,21 +52,37 @@ async function whyNotNow(
   }
 }
 
+/** One that has failed while it copied may do so again, and then gets no restart of its own. */
+function earlierFailure(
+  live: PersistentVolumeClaim | undefined,
+  restarted: readonly LiveWorkload[],
+  steps: readonly Step[],
+): string | undefined {
+  const { hasStoppedPods = false, why } = (live && requestStateOf(live)) ?? {};
+  const restartsAnyway = restarted.every((one) => steps.some((step) => step.live === one && step.isChanged));
+  if (!hasStoppedPods || restartsAnyway) return undefined;
+  return `its last conversion failed (${why}). To try again, run: revoada compose up --force-recreate`;
+}
+
 /** Changes nothing. */
 export async function planConversions(
   api: ProjectApi,
   found: Survey,
+  steps: readonly Step[],
   options: DeployOptions,
 ): Promise<readonly PlannedConversion[]> {
   const planned: PlannedConversion[] = [];
   for (const conversion of found.translation.conversions) {
     const { claim } = conversion;
-    const restarts = found.claims.some((one) => one.metadata.name === claim && isLocal(one));
+    const local = found.claims.find((one) => one.metadata.name === claim && isLocal(one));
+    const restarts = local !== undefined;
     const restarted = found.running.filter(({ pods }) =>
       pods.some((pod) => restarts && claimsOf(pod.spec).includes(claim) && !isPodFinished(pod)),
     );
     const obstacle =
-      found.whyNoPools ?? (restarts ? await whyNotNow(api, found, { claim, restarted }, options) : undefined);
+      found.whyNoPools ??
+      earlierFailure(local, restarted, steps) ??
+      (restarts ? await whyNotNow(api, found, { claim, restarted }, options) : undefined);
     planned.push({ ...conversion, restarted, obstacle });
   }
   return planned;
