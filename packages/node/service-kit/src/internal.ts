@@ -1,5 +1,6 @@
 /** For Revoada's own packages. Any release may change it. */
 export { writeInBatches } from "./batches.ts";
+export { bestConsistency } from "./best-consistency.ts";
 export { jsonCodec } from "./codec.ts";
 export { CommandRegistry } from "./command-registry.ts";
 export { type Field, textField } from "./fields.ts";

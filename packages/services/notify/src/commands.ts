@@ -1,6 +1,6 @@
 /** What `revoada notify` does on the node. */
 import { isFabricError } from "@revoada/fabric";
-import { hasReplica } from "@revoada/service-kit/internal";
+import { bestConsistency, hasReplica } from "@revoada/service-kit/internal";
 import { queuedFor, withFailure } from "./core/journal.ts";
 import { testDraft } from "./delivery-queue.ts";
 import { NotifyError } from "./errors.ts";
@@ -60,8 +60,8 @@ export class Commands {
     return hasReplica(this.#host, this.#host.node.id) && !hasQuorum(this.#host);
   }
 
-  #read(): Promise<Stored> {
-    return this.#store.read(this.#lacksQuorum() ? "stale" : "linearizable");
+  async #read(): Promise<Stored> {
+    return this.#store.read(await bestConsistency(this.#host));
   }
 
   async #lineOf(

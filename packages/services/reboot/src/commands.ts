@@ -1,7 +1,7 @@
 /** What `revoada reboot` does on the node. */
 import { InvalidValueError, type ServiceHost } from "@revoada/fabric";
 import { maxRebootMs } from "@revoada/fabric/internal";
-import { hasReplica } from "@revoada/service-kit/internal";
+import { bestConsistency } from "@revoada/service-kit/internal";
 import { formatSpan, hint } from "@revoada/utils";
 import { cancel, isRunning, newRun, presentName } from "./core/run.ts";
 import { parseDays, parseHours, type RebootWindow } from "./core/window.ts";
@@ -81,9 +81,7 @@ export class Commands {
 
   async status(): Promise<RebootReport> {
     // The owner asks most urgently while the only voter is away.
-    const hasQuorum =
-      !hasReplica(this.#host, this.#host.node.id) || this.#host.cluster.replica().consensus.status().quorum;
-    return reportOf(await this.#store.read(hasQuorum ? "linearizable" : "stale"), this.#host.nodes.list());
+    return reportOf(await this.#store.read(await bestConsistency(this.#host)), this.#host.nodes.list());
   }
 
   async cancel(): Promise<RebootReport> {
