@@ -137,6 +137,8 @@ test("a directory gets a command only if nothing can still need it", () => {
   const filling = { id: "new", primary: "a", seed: paths[0]?.path };
   const volumes = facts.volumes.map((one) => asStandbyVolume(one, filling));
   expect(summaryOf({ paths }, {}, { volumes }).removable).toEqual([]);
+  const unread = paths.map((one) => ({ ...one, linkedFrom: [] }));
+  expect(summaryOf({ paths: unread }).removable).toMatchObject([{ command: undefined }]);
   expect(summaryOf({ paths }, {}, { isStale: true }).removable).toMatchObject([{ command: undefined }]);
 });
 
@@ -212,9 +214,14 @@ test("a replaced directory that its owner has linked back into use is data, and 
     leftMs: 0,
     hold: undefined,
   }));
-  const { removable, apps } = summaryOf(usage, {}, { paths: [{ node: "a", path, namespaces: ["shop"] }], replaced });
+  const { removable, apps, machines } = summaryOf(
+    usage,
+    {},
+    { paths: [{ node: "a", path, namespaces: ["shop"] }], replaced },
+  );
   expect(removable.map(({ command }) => command)).toEqual([`rm -rf ${places[1]}`]);
   expect(apps.find(({ name }) => name === "shop")?.dataBytes).toBe(du(`${path}/`));
+  expect(machines[0]?.dataBytes).toBe(du(places[0]));
 });
 
 test("a measurement that is late holds up no answer, and gives the next one its figure", async () => {

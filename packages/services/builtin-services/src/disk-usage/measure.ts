@@ -1,13 +1,12 @@
 /** Measures the disk of this node. */
-import { readdir, realpath } from "node:fs/promises";
-import { basename, dirname, join, resolve } from "node:path";
+import { readdir } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
 import type { ServiceHost } from "@revoada/fabric";
 import { type ClaimDirectory, programsKey, standbyKey } from "@revoada/pod-host/internal/keys";
 import { claimDirectories } from "@revoada/pod-host/internal/volumes";
-import { ignore } from "@revoada/utils";
 import { diskSpaceAt } from "@revoada/utils/node";
-import { isWithin } from "@revoada/utils/runtime";
 import type { DirectorySizes } from "./directory-sizes.ts";
+import { linksAmong } from "./links.ts";
 import type { NodeUsage, PathUsage, UsageOrder } from "./node-usage.ts";
 
 /** In a claim: where `compose down --volumes` keeps what it has deleted. */
@@ -40,19 +39,6 @@ function provisionOf(directory: ClaimDirectory | undefined): PathUsage["provisio
   return { claim, isNew: isStaged || Math.abs(Date.now() - createdMs) < newMs };
 }
 
-/** The paths with which another one would lose its files. */
-async function linkTargets(paths: readonly string[]): Promise<readonly string[]> {
-  const real = (path: string): Promise<string> => realpath(path).catch(ignore("it leads nowhere", path));
-  const places = await Array.fromAsync(paths, async (path) => ({
-    path,
-    own: join(await real(dirname(path)), basename(path)),
-    target: await real(path),
-  }));
-  return places
-    .filter(({ path, own }) => places.some((other) => !isWithin(other.path, path) && isWithin(other.target, own)))
-    .map(({ path }) => path);
-}
-
 async function measureFiles(
   host: Host,
   meter: DirectorySizes,
@@ -75,8 +61,7 @@ async function measureFiles(
     ...[...paths, content, ...runtimes].map(spellings),
     roots.map((root) => join(root, deletedFolder)),
   ];
-  const sizes = await meter.measure(groups);
-  const linkedTo = await linkTargets(paths);
+  const [sizes, links] = await Promise.all([meter.measure(groups), linksAmong(paths)]);
   const sum = (some: readonly string[]): number => some.reduce((total, path) => total + (sizes.get(path) ?? 0), 0);
   const ofPod = (places: typeof logs, uid: string): number =>
     sum(places.flatMap(({ pod, path }) => (pod === uid ? path : [])));
@@ -84,7 +69,7 @@ async function measureFiles(
     paths: paths.map((path) => ({
       path,
       bytes: sum(spellings(path)),
-      isLinkedTo: linkedTo.includes(path),
+      linkedFrom: links.get(path),
       provisioned: provisionOf(own.get(path)),
     })),
     deleted: roots.map((path) => ({ path, bytes: sum([join(path, deletedFolder)]) })),

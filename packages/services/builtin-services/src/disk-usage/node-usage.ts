@@ -13,8 +13,8 @@ export interface UsageOrder {
 export interface PathUsage {
   readonly path: string;
   readonly bytes: number;
-  /** Another of the paths leads into this one through a link. */
-  readonly isLinkedTo?: boolean | undefined;
+  /** The other paths that lead into this one through a link. Empty if the node could not read the links. */
+  readonly linkedFrom?: readonly string[] | undefined;
   /** Present if the node has provisioned it. A new one, as from a restore that is under way, may yet get a volume. */
   readonly provisioned?: { readonly claim?: string | undefined; readonly isNew: boolean } | undefined;
 }
@@ -44,7 +44,9 @@ export const usageCall: Call<UsageOrder, NodeUsage> = defineCall<UsageOrder, Nod
     const bytes = v.pipe(v.number(), v.minValue(0), v.finite());
     const text = v.optional(v.string());
     const provisioned = v.optional(v.object({ claim: text, isNew: v.boolean() }));
-    const paths = v.array(v.object({ path: v.string(), bytes, isLinkedTo: v.optional(v.boolean()), provisioned }));
+    const paths = v.array(
+      v.object({ path: v.string(), bytes, linkedFrom: v.optional(v.array(v.string())), provisioned }),
+    );
     const pool = v.object({
       // It goes into a command.
       id: v.pipe(v.string(), v.regex(/^[\w.-]+$/)),

@@ -126,7 +126,7 @@ function isUnderWay({ usage, facts }: Scene, { path, provisioned }: PathUsage): 
 
 function pathShares(scene: Scene, measured: PathUsage): readonly Share[] {
   const { node, facts, owners } = scene;
-  const { path, bytes, provisioned } = measured;
+  const { path, linkedFrom, provisioned } = measured;
   const volume = facts.volumes.find((one) => {
     // A volume that is being converted has its files only in its seed.
     const place = seedOf(one) ?? placeOfVolume(one) ?? "";
@@ -135,14 +135,16 @@ function pathShares(scene: Scene, measured: PathUsage): readonly Share[] {
       ? place === path && nodeOfVolume(one) === node
       : place.split("/").includes(basename(path));
   });
-  if (volume !== undefined) return claimShares(scene, claimOf(volume), path, bytes);
+  if (volume !== undefined) return claimShares(scene, claimOf(volume), path, measured.bytes);
   const ownerOfPath = (used: string): string =>
     owners.ofPath(node, used, facts.paths.find((one) => one.node === node && one.path === used)?.namespaces ?? []);
   const user = facts.paths.find((one) => one.node === node && isWithin(one.path, path));
-  if (user !== undefined) return [{ app: ownerOfPath(user.path), dataBytes: bytes }];
-  // Its owner has gone back to it, and its files count where the link is.
-  if (measured.isLinkedTo === true) return [];
-  const command = `rm -rf ${shellWord(path)}`;
+  if (user !== undefined) return [{ app: ownerOfPath(user.path), dataBytes: measured.bytes }];
+  // Its owner may have gone back to it. The files behind a link count where that is.
+  const command = linkedFrom === undefined ? `rm -rf ${shellWord(path)}` : undefined;
+  const linked = scene.usage.paths.filter((one) => linkedFrom?.includes(one.path));
+  const bytes = linked.reduce((rest, one) => Math.max(0, rest - one.bytes), measured.bytes);
+  if (linked.length > 0) return [{ app: noApp, dataBytes: bytes }];
   const entry = facts.replaced.find((one) => one.node === node && one.place === path);
   if (entry !== undefined) {
     const { name: source } = entry;
