@@ -58,7 +58,8 @@ export class Holder {
   #failure: string | undefined;
   #failures = 0;
   #hasFailedLocally = false;
-  #needsRemount = false;
+  /** The pods that had the pool when it was found read-only. */
+  #blockers: ReadonlySet<string> = new Set();
   #remountAfterMs = Number.NEGATIVE_INFINITY;
 
   /** `onEnd` is called when nothing is left of the volume. */
@@ -91,6 +92,7 @@ export class Holder {
 
   report(): Report {
     const { state, live, setAside = [] } = this.#store?.contents ?? {};
+    const blockers = this.#blockers.intersection(this.users);
     return {
       ...noPool,
       ...state,
@@ -104,7 +106,7 @@ export class Holder {
       hasPool: this.#hasPool,
       refusal: this.#refusal,
       failure: this.#failure,
-      blockingPods: this.#needsRemount ? [...this.users] : undefined,
+      blockingPods: blockers.size > 0 ? [...blockers] : undefined,
       isInUse: this.users.size > 0,
       isWanted: this.waiters > 0,
     };
@@ -198,7 +200,7 @@ export class Holder {
     const { pools } = this.#context;
     if (this.#store === undefined || (await pools.isSound(this.#id))) return;
     if (this.users.size > 0) return this.#askForRemount(cause);
-    this.#needsRemount = false;
+    this.#blockers = new Set();
     this.#roleEnd.abort();
     this.#roleEnd = new AbortController();
     this.#role = undefined;
@@ -212,10 +214,10 @@ export class Holder {
   async #askForRemount(cause: unknown): Promise<void> {
     const { pools, clock, logger, tellController } = this.#context;
     if (!/read-only file system/i.test(messageOf(cause)) || this.#store?.state.damage !== undefined) return;
-    if (this.#needsRemount || clock.monotonicMs() < this.#remountAfterMs) return;
+    if (clock.monotonicMs() < this.#remountAfterMs) return;
     const { sharesDisk = false, spareBytes = 0 } = (await pools.room?.()) ?? {};
     if (!sharesDisk || spareBytes <= 0) return;
-    this.#needsRemount = true;
+    this.#blockers = new Set(this.users);
     this.#remountAfterMs = clock.monotonicMs() + remountPauseMs;
     logger.warn("a pool is read-only, so its pods restart", { volume: this.#id });
     tellController(this.#id);
