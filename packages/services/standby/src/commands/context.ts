@@ -2,7 +2,8 @@
 import type { ServiceHost } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
 import { type ClaimName, claimText, readClaim, VolumeError } from "@revoada/pod-host/internal/volumes";
-import { standbyIdOf } from "@revoada/workload/internal/objects";
+import { type Node, runtimeProblemOf, standbyIdOf } from "@revoada/workload/internal/objects";
+import { objectOf } from "@revoada/workload/objects";
 import type { VolumeRecord } from "../core/record.ts";
 import type { Peers } from "../peers.ts";
 import { readRecord, recordOf, recordRef, recordValue } from "../records.ts";
@@ -38,4 +39,10 @@ export async function changeRecord(
     const next = record && change(record);
     return next === undefined || next === record ? "keep" : recordValue(next);
   });
+}
+
+/** Why the agent of a node cannot start. Its pods then never release a volume. */
+export async function runtimeProblemOn({ objects, signal }: CommandContext, name: string): Promise<string | undefined> {
+  const stored = await objects.get({ kind: "Node", name }, { signal });
+  return stored && runtimeProblemOf(objectOf<Node>(stored));
 }

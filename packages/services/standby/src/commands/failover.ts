@@ -6,7 +6,14 @@ import { hasSession } from "../controller/session.ts";
 import { provenLossMs } from "../core/loss-bound.ts";
 import type { VolumeRecord } from "../core/record.ts";
 import { refuse } from "../requests.ts";
-import { changeRecord, type CommandContext, pollMs, recordOfClaim, requireRecord } from "./context.ts";
+import {
+  changeRecord,
+  type CommandContext,
+  pollMs,
+  recordOfClaim,
+  requireRecord,
+  runtimeProblemOn,
+} from "./context.ts";
 
 const decisionMs = 15_000;
 /** A session, and the time for the controllers to start and act on its end. */
@@ -18,8 +25,9 @@ function isWaiting({ outage, isSearching }: VolumeRecord): boolean {
   return outage !== undefined || isSearching;
 }
 
-function isPrimaryAlive({ nodes }: CommandContext, { primary }: VolumeRecord): boolean {
-  return nodes.list().some((node) => node.name === primary && node.isAlive);
+async function isPrimaryAlive(context: CommandContext, { primary }: VolumeRecord): Promise<boolean> {
+  const answers = context.nodes.list().some((node) => node.name === primary && node.isAlive);
+  return answers && (await runtimeProblemOn(context, primary)) === undefined;
 }
 
 function hasWholeCopy({ final, standbys }: VolumeRecord): boolean {
@@ -32,8 +40,9 @@ async function awaitOutage(context: CommandContext, first: VolumeRecord): Promis
   const latestMs = clock.monotonicMs() + longSessionEndMs;
   let deadlineMs = clock.monotonicMs() + sessionEndMs;
   let record = first;
-  const isEarly = (): boolean => !isWaiting(record) && !isPrimaryAlive(context, record) && !hasWholeCopy(record);
-  while (isEarly() && clock.monotonicMs() < Math.min(deadlineMs, latestMs)) {
+  const isEarly = async (): Promise<boolean> =>
+    !isWaiting(record) && !hasWholeCopy(record) && !(await isPrimaryAlive(context, record));
+  while ((await isEarly()) && clock.monotonicMs() < Math.min(deadlineMs, latestMs)) {
     if (await hasSession(context, record)) deadlineMs = Math.max(deadlineMs, clock.monotonicMs() + decisionMs);
     await sleepOrThrow(pollMs, context);
     record = await requireRecord(context, first.id);
@@ -46,7 +55,7 @@ async function whyNotWaiting(context: CommandContext, record: VolumeRecord): Pro
   const name = claimText(claim);
   const lack = problems.find(({ message }) => message.startsWith(`node ${primary} lacks`));
   if (lack !== undefined) return `${lack.message}, and a pod there still has it mounted. Delete that pod first`;
-  if (isPrimaryAlive(context, record))
+  if (await isPrimaryAlive(context, record))
     return `node ${primary} has ${name}, and answers. To move it without a loss, run: revoada volume move ${name} --to NODE`;
   if (hasWholeCopy(record)) return `a standby has every write to ${name}, and takes over when a pod needs it`;
   if (await hasSession(context, record))

@@ -24,7 +24,14 @@ import { objectOf } from "@revoada/workload/objects";
 import type { VolumeRecord } from "../core/record.ts";
 import { describeDamage, type Outcome } from "../core/verification.ts";
 import { refuse } from "../requests.ts";
-import { changeRecord, type CommandContext, pollMs, recordOfClaim, requireRecord } from "./context.ts";
+import {
+  changeRecord,
+  type CommandContext,
+  pollMs,
+  recordOfClaim,
+  requireRecord,
+  runtimeProblemOn,
+} from "./context.ts";
 import { verifyOn } from "./verify.ts";
 
 /** A move ends this long after its command has died. */
@@ -59,6 +66,8 @@ async function check(context: CommandContext, record: VolumeRecord, to: string):
     refuse(record.problems[0]?.message ?? `${name} has no primary`);
   const source = await peers.ask(primary, { verb: "report", id, sizeBytes });
   if (source.refusal !== undefined) refuse(`node ${primary}: ${source.refusal}`);
+  const problem = source.isInUse ? await runtimeProblemOn(context, primary) : undefined;
+  if (problem !== undefined) refuse(`node ${primary}: ${problem}. See: revoada volume failover ${name}`);
   const { refusal } = await peers.ask(to, { verb: "report", id, sizeBytes, dataBytes: source.usedBytes });
   if (refusal !== undefined) refuse(`node ${to}: ${refusal}`);
   const storageClass = await objects.get(storageClassRef((await readClaim(context, record.claim)).claim.object));
