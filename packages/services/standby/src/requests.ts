@@ -11,6 +11,7 @@ import {
   type PersistentVolume,
   type PersistentVolumeClaim,
   requestStateOf,
+  standbyIdOf,
   standbyParametersOf,
   type StandbySettings,
   type StorageClass,
@@ -66,6 +67,8 @@ export function hasOpenRequest(claim: PersistentVolumeClaim, volume: PersistentV
   const state = requestStateOf(claim);
   if (claim.metadata.deletionTimestamp !== undefined) return false;
   if (claim.metadata.annotations?.[convertToAnnotation] !== undefined) return true;
+  // A local volume has nothing to adjust, and the next `up` must know of the failure.
+  if (state?.hasStoppedPods === true && volume !== undefined && standbyIdOf(volume) === undefined) return false;
   if (state !== undefined) return state.phase !== "refused" || state.wish !== wishOf(claim);
   const parameters = volume === undefined ? {} : standbyParametersOf(volume);
   return !isDeepStrictEqual(adjustedParameters(parameters, claim), parameters);

@@ -107,4 +107,6 @@ test("a refused request is open again once the claim asks for something else, or
   expect(hasOpenRequest(claimWith({ ...wishes, [requestStateAnnotation]: refused }), volume)).toBe(false);
   expect(hasOpenRequest(claimWith({ [requestStateAnnotation]: refused }), volume)).toBe(true);
   expect(hasOpenRequest(claimWith({ ...wishes, [requestStateAnnotation]: "again" }), volume)).toBe(true);
+  const failed = claimWith({ ...wishes, [requestStateAnnotation]: '{"phase":"refused","hasStoppedPods":true}' });
+  expect(hasOpenRequest(failed, { ...volume, spec: { local: { path: "/data" } } })).toBe(false);
 });

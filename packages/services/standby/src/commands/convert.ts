@@ -1,4 +1,5 @@
 /** `revoada volume convert`: gives a local claim a standby volume, or a standby volume another class. */
+import { isFabricError } from "@revoada/fabric";
 import {
   type ClaimHold,
   type ClaimName,
@@ -206,7 +207,8 @@ export async function giveUp(
   cause: unknown,
 ): Promise<void> {
   if (!(await undo(context, record, former))) return;
-  throw new VolumeError("VOLUME_COPY_FAILED", `${messageOf(cause)}; ${claimText(record.claim)} keeps its local volume`);
+  const code = isFabricError(cause, "VOLUME_COPY_FAILED") ? "VOLUME_COPY_FAILED" : "VOLUME_INTERRUPTED";
+  throw new VolumeError(code, `${messageOf(cause)}; ${claimText(record.claim)} keeps its local volume`);
 }
 
 /** Only the undo does without the project's lease, which `context` needs for its writes. */

@@ -59,7 +59,7 @@ function earlierFailure(
   steps: readonly Step[],
 ): string | undefined {
   const { hasStoppedPods = false, why } = (live && requestStateOf(live)) ?? {};
-  const restartsAnyway = restarted.every((one) => steps.some((step) => step.live === one && step.isChanged));
+  const restartsAnyway = restarted.every((one) => steps.every((step) => step.live !== one || step.isChanged));
   if (!hasStoppedPods || restartsAnyway) return undefined;
   return `its last conversion failed (${why}). To try again, run: revoada compose up --force-recreate`;
 }
@@ -81,8 +81,8 @@ export async function planConversions(
     );
     const obstacle =
       found.whyNoPools ??
-      earlierFailure(local, restarted, steps) ??
-      (restarts ? await whyNotNow(api, found, { claim, restarted }, options) : undefined);
+      (restarts ? await whyNotNow(api, found, { claim, restarted }, options) : undefined) ??
+      earlierFailure(local, restarted, steps);
     planned.push({ ...conversion, restarted, obstacle });
   }
   return planned;
