@@ -139,7 +139,7 @@ export class ElasticPool implements PoolSpace {
       const needsResize = this.#sizeFor(image, disk) !== image.sizeBytes;
       if (needsBlocks) this.#start("reserve", () => this.#reserveBlocks());
       if (needsResize && !this.#shrinker.isCutting) this.#start("resize", () => this.#resize());
-      if (this.#areChunksStale()) this.#start("chunks", () => this.#readChunks());
+      if (this.#areChunksStale(image.allocatedBytes)) this.#start("chunks", () => this.#readChunks());
       if (this.isBusy) this.#shrinker.postpone();
       else if (image.isElastic && this.#disk.isElastic() && this.#shrinker.isDue(image))
         this.#start("shrink", () => this.#shrinker.run());
@@ -173,7 +173,7 @@ export class ElasticPool implements PoolSpace {
     }
   }
 
-  async #look(): Promise<Image> {
+  async #look(): Promise<Image & { readonly allocatedBytes: number | undefined }> {
     const [sizeBytes, { reservedBytes, isSparse }] = await Promise.all([this.#image.sizeBytes(), this.#image.blocks()]);
     const allocation = this.#image.meter.allocation();
     const takenBytes = allocation?.dataBytes ?? sizeBytes - (await this.#image.meter.space()).freeBytes;
@@ -194,6 +194,7 @@ export class ElasticPool implements PoolSpace {
       limitBytes: this.#limitBytes ?? sizeBytes,
       borrowedBytes: this.#borrowedBytes,
       isElastic: this.#isElastic,
+      allocatedBytes: allocation?.chunkBytes,
     };
   }
 
@@ -235,9 +236,8 @@ export class ElasticPool implements PoolSpace {
     }
   }
 
-  #areChunksStale(): boolean {
+  #areChunksStale(allocatedBytes = this.#image.meter.allocation()?.chunkBytes): boolean {
     const nowMs = this.#disk.clock.monotonicMs();
-    const allocatedBytes = this.#image.meter.allocation()?.chunkBytes;
     if (allocatedBytes === undefined) return false;
     const differs = allocatedBytes !== bytesOf(this.#image.chunks);
     if (differs) this.#differedAtMs = nowMs;

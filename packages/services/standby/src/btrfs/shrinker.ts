@@ -14,6 +14,7 @@ import type { MountedImage } from "./mounted-image.ts";
 
 /** A pool shrinks once it has not been busy for this long. */
 const quietMs = 15_000;
+const lookMs = 5_000;
 const calmMs = 4 * 3_600_000;
 /** A move may add a chunk before it frees one. */
 const maxStepsWithoutGain = 6;
@@ -50,6 +51,7 @@ export class Shrinker {
   readonly #afterTrim = new Pause();
   readonly #afterFailure = new Pause();
   #busyAtMs: number;
+  #lookedAtMs = Number.NEGATIVE_INFINITY;
   #run = new AbortController();
 
   constructor(image: MountedImage, host: ShrinkerHost) {
@@ -72,6 +74,8 @@ export class Shrinker {
   isDue(image: Pick<Image, "reservedBytes" | "sizeBytes">): boolean {
     const nowMs = this.#host.clock.monotonicMs();
     if (nowMs < this.#busyAtMs + quietMs || !this.#afterFailure.isOver(nowMs)) return false;
+    if (nowMs < this.#lookedAtMs + lookMs) return false;
+    this.#lookedAtMs = nowMs;
     return this.#next(this.#layoutOf(image)) !== undefined;
   }
 
