@@ -233,7 +233,7 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     await onWorkstation(agreeing(compose.next("on the workstation")));
     await expect(visitor.read()).rejects.toThrow("curl: (");
     expect(await anyMachine().run("revoada volume ls")).toMatch(
-      /^no claims\n[^]*what a restore replaced of gitea\/data/,
+      /^no claims\n[^]*a pool of gitea\/data that nothing uses[^]*revoada volume discard --pool/,
     );
     expect([https, compose, updates, backups, restore, deadMachine].flatMap(({ rest }) => rest)).toEqual([
       https.find("on any machine, without port 80"),
