@@ -52,7 +52,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose down --volumes", { conc
     const { sh, write, pods } = project("parts");
     const onDisk = () =>
       sh(
-        `find ${machine.dataDirectory}/pods/volumes/claims/parts_* -type f -printf '%f\\n' 2>/dev/null | sort | xargs`,
+        `find ${machine.dataDirectory}/pods/volumes/claims/parts_* ${machine.dataDirectory}/standby/pools/*/live-* -type f -name '[ab]' -printf '%f\\n' 2>/dev/null | sort | xargs`,
       );
     const web = server("touch /own/a /shared/b", { volumes: ["own:/own", "shared:/shared"] });
     write({ web, db: server(":", { volumes: ["shared:/shared"] }) }, { volumes: { own: {}, shared: {} } });

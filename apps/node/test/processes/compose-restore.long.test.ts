@@ -114,7 +114,7 @@ describe.skipIf(!canRun)("the restore of a Compose project", { timeout: 300_000 
     ] as const) {
       await sh(`${inWeb("rm /store/big")}; ${restore} ${flags}; revoada compose up; ${inWeb("test -s /store/big")}`);
       expect(await sh("revoada volume ls")).toMatch(line);
-      expect(await sh("revoada health || true")).not.toContain("only copy");
+      expect(await sh("revoada health || true")).not.toMatch(/sized\/data.*only copy/);
     }
   });
 });

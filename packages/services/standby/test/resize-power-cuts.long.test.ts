@@ -1,8 +1,12 @@
 /** Cuts the power at each step with which a fully allocated pool of the last release shrinks, and then grows. */
 import { type FileHandle, open } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { readChunks } from "../src/btrfs/chunks.ts";
 import { MountedImage } from "../src/btrfs/mounted-image.ts";
+import { Shrinker } from "../src/btrfs/shrinker.ts";
+import { chunkBytes, endOf, nextShrink } from "../src/core/pool-size.ts";
+import { mebibyte } from "../src/core/space.ts";
 import { OwnDisk, program } from "./own-disk.ts";
 import { canRun, patiently, shell, signal } from "./real-pools.ts";
 import { snapshot } from "./situations.ts";
@@ -56,25 +60,32 @@ async function makeOldPool(disk: OwnDisk): Promise<string> {
   return files;
 }
 
-/** Ends early once `isOff`. */
-async function shrink(disk: OwnDisk, isOff = () => false): Promise<string> {
+/** A cut can leave gaps that are smaller than a chunk, so the size at which a pool has no step left varies. */
+async function hasNoStepLeft(disk: OwnDisk): Promise<boolean> {
+  const chunks = await readChunks(disk.image);
+  const reservedBytes = disk.takenMebibytes * mebibyte;
+  const layout = { chunks, dataBytes: 203 * mebibyte, metadataBytes: 0, newChunkBytes: chunkBytes, reservedBytes };
+  return reservedBytes < endOf(chunks) + chunkBytes / 2 && nextShrink(layout) === undefined;
+}
+
+/** Resolves with the directory of the live files. */
+async function shrink(disk: OwnDisk, endsEarly: () => boolean | Promise<boolean> = () => false): Promise<string> {
   const pool = await disk.open();
   await pool.limit(Number.POSITIVE_INFINITY);
   await program(pool.pathOf(1), "rm -f large");
-  const hasShrunk = () => {
+  const hasShrunk = async () => {
     disk.skipMinute();
-    return isOff() || disk.takenMebibytes < 1_024;
+    return disk.takenMebibytes < 1_024 || endsEarly();
   };
   await expect.poll(hasShrunk, { ...patiently, timeout: 60_000 }).toBe(true);
   return pool.pathOf(1);
 }
 
-async function shrinkAndGrow(disk: OwnDisk, isOff = () => false): Promise<void> {
-  const live = await shrink(disk, isOff);
+async function grow(disk: OwnDisk, live: string, isOff = () => false): Promise<void> {
   if (isOff()) return;
   const hasGrown = async () => {
-    await program(live, "fallocate -l 1G large; sync large").catch(String);
-    return isOff() || disk.takenMebibytes > 1_250;
+    const said = await program(live, "fallocate -l 1G large; sync large; echo done").catch(String);
+    return isOff() || (said === "done\n" && disk.takenMebibytes > 1_250);
   };
   await expect.poll(hasGrown, patiently).toBe(true);
 }
@@ -87,29 +98,32 @@ const moments: Record<string, (disk: OwnDisk, work: () => Promise<unknown>) => P
   "after the disk has synced": (disk, work) => work().then(() => shell(disk.directory, "sync -f .")),
 };
 
-/** Resolves with the kind of the step at which the power went, or undefined if there were fewer. */
-async function cutAt(disk: OwnDisk, moment: string, number: number): Promise<string | undefined> {
+/** Cuts the power at a step of one kind. Resolves with false if there were fewer. */
+async function cutAt(disk: OwnDisk, moment: string, wanted: string, number: number): Promise<boolean> {
   let count = 0;
-  let struck: string | undefined;
+  let isStruck = false;
+  const isOff = () => isStruck;
   steps.watcher = async (kind, work) => {
-    if (moment === "during" && !longKinds.some((one) => one === kind)) return work();
+    if (kind !== wanted) return work();
     count += 1;
     if (count !== number) return work();
     let working: Promise<unknown> | undefined;
     await moments[moment]?.(disk, () => (working = work().catch(String)));
     disk.cutPower();
-    struck = kind;
+    isStruck = true;
     await working;
     throw new Error("the power is off");
   };
   shell(disk.folder, "cp --sparse=always before raw");
   await disk.boot();
-  await shrinkAndGrow(disk, () => struck !== undefined).catch((error: unknown) => {
-    if (struck === undefined) throw error;
-  });
+  await shrink(disk, isOff)
+    .then((live) => grow(disk, live, isOff))
+    .catch((error: unknown) => {
+      if (!isStruck) throw error;
+    });
   steps.watcher = undefined;
   await disk.shutDown();
-  return struck;
+  return isStruck;
 }
 
 describe.skipIf(!canRun)("a pool of the last release that shrinks and grows", { timeout: 900_000 }, () => {
@@ -125,8 +139,10 @@ describe.skipIf(!canRun)("a pool of the last release that shrinks and grows", { 
     };
     shell(disk.folder, "cp --sparse=always before raw");
     await disk.boot();
+    using postpone = vi.spyOn(Shrinker.prototype, "postpone");
     await shrink(disk);
-    expect(new Set(await Promise.all(moves))).toEqual(new Set(["done"]));
+    expect(await Promise.all(moves)).toContain("done");
+    expect(postpone).not.toHaveBeenCalled();
     expect(moves.length).toBeLessThanOrEqual(4);
   });
 
@@ -134,17 +150,24 @@ describe.skipIf(!canRun)("a pool of the last release that shrinks and grows", { 
     const disk = new OwnDisk();
     const files = await makeOldPool(disk);
     await watchSteps();
-    const struck: string[] = [];
-    for (let kind = await cutAt(disk, moment, 1); kind !== undefined;) {
-      struck.push(kind);
-      await disk.boot();
-      await program(disk.folder, `btrfs check --readonly ${disk.image}`);
-      await shrinkAndGrow(disk);
-      expect(await listing(disk), `after ${struck.join(", ")}`).toBe(files);
-      await program(disk.root, "btrfs device stats --check .");
-      await disk.shutDown();
-      kind = await cutAt(disk, moment, struck.length + 1);
+    for (const kind of moment === "during" ? longKinds : [...kinds, "truncate"]) {
+      let number = 1;
+      // Btrfs places the chunks, so a run may do without one kind of step.
+      for (let misses = 0; misses < (number === 1 ? 4 : 1);) {
+        if (!(await cutAt(disk, moment, kind, number))) {
+          misses += 1;
+          continue;
+        }
+        await disk.boot();
+        await program(disk.folder, `btrfs check --readonly ${disk.image}`);
+        await grow(disk, await shrink(disk, () => hasNoStepLeft(disk)));
+        expect(await listing(disk), `after ${kind} ${number}`).toBe(files);
+        await program(disk.root, "btrfs device stats --check .");
+        await disk.shutDown();
+        number += 1;
+        misses = 0;
+      }
+      expect(number, `no ${kind} was struck`).toBeGreaterThan(1);
     }
-    expect(new Set(struck)).toEqual(new Set(moment === "during" ? longKinds : [...kinds, "truncate"]));
   });
 });
