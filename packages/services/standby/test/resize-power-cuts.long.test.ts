@@ -5,6 +5,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { readChunks } from "../src/btrfs/chunks.ts";
 import { MountedImage } from "../src/btrfs/mounted-image.ts";
 import { Shrinker } from "../src/btrfs/shrinker.ts";
+import { meterAt } from "../src/btrfs/sysfs.ts";
 import { chunkBytes, endOf, nextShrink } from "../src/core/pool-size.ts";
 import { mebibyte } from "../src/core/space.ts";
 import { OwnDisk, program } from "./own-disk.ts";
@@ -144,6 +145,27 @@ describe.skipIf(!canRun)("a pool of the last release that shrinks and grows", { 
     expect(await Promise.all(moves)).toContain("done");
     expect(postpone).not.toHaveBeenCalled();
     expect(moves.length).toBeLessThanOrEqual(4);
+  });
+
+  test("still gets small chunks after a resize has failed, as beside a balance that a power cut has left", async () => {
+    const disk = new OwnDisk();
+    await makeOldPool(disk);
+    await watchSteps();
+    watch(MountedImage.prototype, "preferLowGaps");
+    let state: "before" | "failing" | "after" = "before";
+    steps.watcher = async (kind, work) => {
+      if (kind === "truncate" && state === "failing") shell(disk.root, "mv copies away");
+      if (kind !== "preferLowGaps" || state !== "before") return work();
+      state = "failing";
+      return work().finally(() => {
+        state = "after";
+        shell(disk.root, "mv away copies");
+      });
+    };
+    shell(disk.folder, "cp --sparse=always before raw");
+    await disk.boot();
+    await shrink(disk);
+    expect([state, (await meterAt(disk.root)).maxChunkBytes()]).toEqual(["after", chunkBytes]);
   });
 
   test.for(Object.keys(moments))("is whole after a power cut %s each step, and goes on", async (moment) => {

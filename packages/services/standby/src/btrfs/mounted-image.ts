@@ -31,6 +31,8 @@ export class MountedImage {
   /** Keeps a cut and a reservation apart. */
   readonly #blocks = new Mutex();
   #deviceBytes = 0;
+  /** It has been large enough to take the size of its chunks. */
+  #wasLarge = false;
   /** ZFS accepts a reservation, and makes none. */
   #assumedBytes = 0;
   #canReserve: boolean | undefined;
@@ -128,7 +130,7 @@ export class MountedImage {
   preferLowGaps(): Promise<void> {
     return this.#exclusive.run(async () => {
       const bytes = await this.sizeBytes();
-      if (this.#deviceBytes >= largeBytes || bytes >= largeBytes || bytes < leastResizeBytes) return;
+      if (this.#wasLarge || bytes >= largeBytes || bytes < leastResizeBytes) return;
       await this.#resize(largeBytes);
       await this.#undoingFailure(this.#resize(bytes));
     });
@@ -161,5 +163,6 @@ export class MountedImage {
     this.#deviceBytes = Math.max(this.#deviceBytes, bytes);
     await btrfs("filesystem", "resize", String(bytes), this.#inside);
     await setChunkSize(this.meter.uuid, chunkBytes);
+    this.#wasLarge ||= bytes >= largeBytes;
   }
 }
