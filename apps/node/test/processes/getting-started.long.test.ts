@@ -232,9 +232,10 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
   test("down --purge deletes the data, and only the blocks that need a DNS provider or other machines are left", async () => {
     await onWorkstation(agreeing(compose.next("on the workstation")));
     await expect(visitor.read()).rejects.toThrow("curl: (");
-    expect(await anyMachine().run("revoada volume ls")).toMatch(
-      /^no claims\n[^]*a pool of gitea\/data that nothing uses[^]*revoada volume discard --pool/,
-    );
+    // The leader, and then each node, may learn of the deletion after `down` has returned.
+    await expect
+      .poll(() => anyMachine().run("revoada volume ls"))
+      .toMatch(/^no claims\n[^]*a pool of gitea\/data that nothing uses[^]*revoada volume discard --pool/);
     expect([https, compose, updates, backups, restore, deadMachine].flatMap(({ rest }) => rest)).toEqual([
       https.find("on any machine, without port 80"),
       expect.stringMatching(/^error BACKUP_REFUSED/),

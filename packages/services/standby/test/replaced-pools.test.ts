@@ -1,8 +1,11 @@
+import { silentLogger } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
+import { systemClock } from "@revoada/fabric/node";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import type { CommandContext } from "../src/commands/context.ts";
 import { deleteReplacedPool } from "../src/commands/replaced.ts";
+import { ClusterCache } from "../src/controller/cluster-cache.ts";
 import { dividePool } from "../src/core/pool-usage.ts";
 import type { VolumeRecord } from "../src/core/record.ts";
 import { noPool, type Report } from "../src/core/report.ts";
@@ -33,6 +36,28 @@ test.for([
   };
   expect(await deleteReplacedPool(context as unknown as CommandContext, record.id)).toBe(goes);
   expect((await readRecord(objects, record.id))?.isDeleted).toBe(goes);
+});
+
+test("a change of a claim concerns the pools that restores of it have replaced", async () => {
+  const objects = objectCatalog(memoryCatalog(), jsonObjectCodec());
+  const ref = { kind: "PersistentVolumeClaim", namespace: "shop", name: "db" };
+  const records = [
+    recordWith({ id: "replaced", isReplaced: true }),
+    recordWith({ id: "unused", isUnused: true }),
+    recordWith({ id: "other", isReplaced: true, claim: { namespace: "shop", name: "files" } }),
+  ];
+  await objects.write({
+    writes: [
+      { type: "put", ref, value: { apiVersion: "v1", kind: ref.kind, metadata: ref, spec: {} } },
+      ...records.map((record) => ({ type: "put", ref: recordRef(record.id), value: recordValue(record) }) as const),
+    ],
+  });
+  const stop = new AbortController();
+  onTestFinished(() => stop.abort());
+  const cache = new ClusterCache({ objects, clock: systemClock(), logger: silentLogger, signal: stop.signal });
+  await cache.informer.synced();
+  const claim = cache.informer.get(ref);
+  expect(cache.idsAffectedBy(claim!).filter(Boolean)).toEqual(["replaced"]);
 });
 
 const withPoint = { history: [{}] } as unknown as Partial<VolumeRecord>;

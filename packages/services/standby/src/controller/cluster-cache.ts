@@ -177,7 +177,13 @@ export class ClusterCache {
       case "PersistentVolume":
         return [standbyIdOf(typed(stored).object)];
       case "PersistentVolumeClaim":
-        return [this.idOfVolume(typed<PersistentVolumeClaim>(stored).object.spec?.volumeName)];
+        return [
+          this.idOfVolume(typed<PersistentVolumeClaim>(stored).object.spec?.volumeName),
+          // A replaced pool expires only while its claim has data.
+          ...this.recordsIn(stored.ref.namespace ?? "")
+            .filter(({ claim, isReplaced }) => isReplaced && claim.name === stored.ref.name)
+            .map(({ id }) => id),
+        ];
       case "VolumeAttachment":
         return [this.idOfVolume(typed<VolumeAttachment>(stored).object.spec.source.persistentVolumeName)];
       case "Pod":
