@@ -115,7 +115,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     expect(await sh("mkdir notes; cp compose.yaml hello.sh notes; cd notes; revoada compose up", 2)).toContain(
       "the import of ./data from",
     );
-    expect(await sh("revoada compose up")).toMatch(/on one machine[^]*data: imported/);
+    expect(await sh("revoada compose up")).toMatch(/data: imported[^]*on one machine/);
     expect(await inside("cd /data; stat -c %u:%g:%a . note; cat link; md5sum <large; /hello.sh; echo new >note")).toBe(
       `999:33:700\n999:33:640\nold\n${sum}shipped\n`,
     );
@@ -205,14 +205,14 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     expect(json).toContain(btoa("a$b\nc=d"));
   });
 
-  test("the manual's project converts without a warning", async () => {
+  test("the manual's project converts with one warning, whose advice removes it", async () => {
     const { sh } = project("gitea");
     const page = readFileSync(join(import.meta.dirname, "../../../../docs/compose.md"), "utf8");
     const [, file, commands = ""] = /```yaml\n([^]*?)```\s*```sh\n#.*\ncd gitea\n([^]*?)\n```/.exec(page) ?? [];
     const convert = commands.replace("compose up", "compose convert");
-    expect(
-      await sh(`cat >compose.yaml <<'END'\n${file}END\n${convert} >objects; grep -c '^kind: Deployment' objects`),
-    ).toBe("2\n");
+    const output = await sh(`cat >compose.yaml <<'END'\n${file}END\n${convert} >objects`);
+    expect(output).toMatch(/^warning: claim data: .* pass --storage-class compose\n$/);
+    expect(await sh(`${convert} --storage-class compose >objects; grep -c '^kind: Deployment' objects`)).toBe("2\n");
   });
 
   test("a private image is pulled with the login of its registry only, and --pull always follows its tag", async () => {

@@ -101,6 +101,12 @@ const settings: Record<string, Setting> = {
       example.replace("9f2c…", `"$(revoada identity -o json | sed -n 's/.*"cluster": *"\\([0-9a-f]*\\)".*/\\1/p')"`),
     output: /verifie[sd]|valid/,
   },
+  "compose-storage.md": {
+    files: { "compose.yaml": "{ name: shop, services: { web: { image: none, volumes: [/data] } } }" },
+    before: `${solo} --face kubernetes; revoada kubeconfig >kubeconfig; export KUBECONFIG=kubeconfig`,
+    after: "kubectl apply -f example.yaml; revoada compose convert --storage-class compose | kubectl apply -f -",
+    output: /storageclass\S*\/compose created[^]*storageclass\S*\/compose unchanged/,
+  },
   "containers.md": {
     before: `mkdir /run/upper /run/work; mount -t overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work etc /etc; mount -t tmpfs opt /opt
       ip link add eth0 up type veth peer other; ip link set other up; ip address add 192.0.2.11/24 dev eth0`,
