@@ -1,8 +1,9 @@
 /** Pools that follow their data, on a real disk of 3 GiB. */
 import { statfsSync, statSync } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
 import { dirname } from "node:path";
 import { noLimitBytes } from "@revoada/workload/internal/objects";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { defaultTiers } from "../src/core/retention.ts";
 import { mebibyte } from "../src/core/space.ts";
 import type { Pool } from "../src/node/pool.ts";
@@ -39,7 +40,7 @@ describe.skipIf(!canRun)("a volume without a limit", { timeout: 180_000 }, () =>
     await expect.poll(() => takenMebibytes(pool), patiently).toBeGreaterThan(1_530);
     shell(live, "rm large");
     await pool.reclaim();
-    await untilShrunk(parts, pool, 320);
+    await untilShrunk(parts, pool, 560);
     await expect.poll(() => freeMebibytes(live), patiently).toBeGreaterThan(1_700);
     await parts.pools.close("volume");
     await parts.pools.open("volume");
@@ -54,6 +55,29 @@ describe.skipIf(!canRun)("a volume without a limit", { timeout: 180_000 }, () =>
     shell(live, "rm *[1-9]");
     await parts.pool.reclaim();
     await untilShrunk(parts, parts.pool, 1_100);
+  });
+
+  test.for([
+    ["a small pool", "head -c 9M /dev/urandom >file", 560],
+    ["full chunks", "fallocate -l 660M file", 1_248],
+  ] as const)("leaves its program room during each cut, with %s", async ([, script, mebibytes]) => {
+    const parts = await primaryOf(unlimited, "ext4");
+    const live = (await parts.role.admit(async () => undefined)) as string;
+    shell(live, `${script}; sync -f .; fallocate -l 1G large; sync -f .`);
+    await expect.poll(() => takenMebibytes(parts.pool), patiently).toBeGreaterThan(1_500);
+    // A cut truncates the file while the file system is at its smallest.
+    await using handle = await open(import.meta.filename);
+    const prototype = Object.getPrototypeOf(handle) as FileHandle;
+    const { truncate } = prototype;
+    const rooms: number[] = [];
+    using _ = vi.spyOn(prototype, "truncate").mockImplementation(function (this: FileHandle, bytes) {
+      rooms.push(freeMebibytes(live));
+      return truncate.call(this, bytes);
+    });
+    shell(live, "rm large");
+    await parts.pool.reclaim();
+    await untilShrunk(parts, parts.pool, mebibytes);
+    expect(Math.min(...rooms)).toSatisfy((room: number) => room > 250 && room < 600);
   });
 
   test("that fills the disk gets ENOSPC, keeps its way back, and leaves room for the node and for its neighbour", async () => {
@@ -131,10 +155,13 @@ test.skipIf(!canRun)(
     await old.limit(4_096 * mebibyte);
     expect(statSync(`${rootOf(old)}.img`).size).toBe(1_796 * mebibyte);
     disk.isElastic = true;
-    await untilShrunk(parts, old, 256);
+    await untilShrunk(parts, old, 464);
     await pools.close("old");
     const shrunk = (await pools.open("old")) as Pool;
     expect(listing()).toBe(before);
+    // Without a program, it needs no room to spare.
+    await shrunk.deleteLive(1);
+    await untilShrunk(parts, shrunk, 256);
     await copy(shrunk, standby, snapshot(3), snapshot(2));
   },
 );

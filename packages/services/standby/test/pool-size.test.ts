@@ -67,6 +67,7 @@ function layoutOf(chunks: string, data: number, reserved: number) {
     metadataBytes: mebibyte,
     newChunkBytes: 256 * mebibyte,
     reservedBytes: reserved * mebibyte,
+    hasLiveFiles: false,
   };
 }
 
@@ -79,6 +80,20 @@ test.each([
   ["then cuts a small pool to the least size", layoutOf("m1+15 d16+8 m264+256", 2, 560), { toBytes: 256 * mebibyte }],
 ])("a pool that shrinks %s", (_, layout, step) => {
   expect(nextShrink(layout) ?? nextTrim(layout)).toMatchObject(step);
+});
+
+test.each([
+  ["keeps the large chunk of a small pool", layoutOf("m1+15 d16+8 d24+256", 6, 320), undefined],
+  ["keeps room for a new chunk beside a full one", layoutOf("m1+15 d16+256", 250, 800), 560],
+  ["needs no such room if its chunks have as much", layoutOf("m1+15 d16+256 d272+256", 250, 800), 560],
+  [
+    "keeps room for a chunk of 1 GiB, if the kernel makes those",
+    { ...layoutOf("m1+15 d16+1024", 1_000, 2_560), newChunkBytes: 1_024 * mebibyte },
+    2_096,
+  ],
+])("a pool that shrinks under a program %s", (_, given, mebibytes) => {
+  const layout = { ...given, hasLiveFiles: true };
+  expect(nextShrink(layout) ?? nextTrim(layout)).toEqual(mebibytes && { type: "cut", toBytes: mebibytes * mebibyte });
 });
 
 test("a kernel that makes chunks of 1 GiB does not get the same data moved again and again", () => {

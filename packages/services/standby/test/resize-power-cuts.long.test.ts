@@ -6,7 +6,7 @@ import { readChunks } from "../src/btrfs/chunks.ts";
 import { MountedImage } from "../src/btrfs/mounted-image.ts";
 import { Shrinker } from "../src/btrfs/shrinker.ts";
 import { meterAt } from "../src/btrfs/sysfs.ts";
-import { chunkBytes, endOf, nextShrink } from "../src/core/pool-size.ts";
+import { chunkBytes, nextShrink, nextTrim } from "../src/core/pool-size.ts";
 import { mebibyte } from "../src/core/space.ts";
 import { OwnDisk, program } from "./own-disk.ts";
 import { canRun, patiently, shell, signal } from "./real-pools.ts";
@@ -65,8 +65,9 @@ async function makeOldPool(disk: OwnDisk): Promise<string> {
 async function hasNoStepLeft(disk: OwnDisk): Promise<boolean> {
   const chunks = await readChunks(disk.image);
   const reservedBytes = disk.takenMebibytes * mebibyte;
-  const layout = { chunks, dataBytes: 203 * mebibyte, metadataBytes: 0, newChunkBytes: chunkBytes, reservedBytes };
-  return reservedBytes < endOf(chunks) + chunkBytes / 2 && nextShrink(layout) === undefined;
+  const sizes = { dataBytes: 203 * mebibyte, metadataBytes: 0, newChunkBytes: chunkBytes, reservedBytes };
+  const layout = { ...sizes, chunks, hasLiveFiles: true };
+  return (nextShrink(layout) ?? nextTrim(layout)) === undefined;
 }
 
 /** Resolves with the directory of the live files. */

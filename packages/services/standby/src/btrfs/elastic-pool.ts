@@ -141,7 +141,7 @@ export class ElasticPool implements PoolSpace {
       if (needsResize && !this.#shrinker.isCutting) this.#start("resize", () => this.#resize());
       if (this.#areChunksStale(image.allocatedBytes)) this.#start("chunks", () => this.#readChunks());
       if (this.isBusy) this.#shrinker.postpone();
-      else if (image.isElastic && this.#disk.isElastic() && this.#shrinker.isDue(image))
+      else if (image.isElastic && this.#disk.isElastic() && (await this.#shrinker.isDue(image)))
         this.#start("shrink", () => this.#shrinker.run());
       if (!needsBlocks && !needsResize) this.#failures.clear();
     });

@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { open, stat } from "node:fs/promises";
+import { open, readdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { VolumeError } from "@revoada/pod-host/internal/volumes";
 import { Mutex } from "@revoada/utils";
@@ -54,6 +54,11 @@ export class MountedImage {
     const isSparse = 512 * blocks < size;
     // The disk's own tables count as blocks of the file.
     return { reservedBytes: Math.max(this.#assumedBytes, isSparse ? roundDown(512 * blocks) : size), isSparse };
+  }
+
+  /** Also true while they are being made: see `BtrfsPool`. */
+  async hasLiveFiles(): Promise<boolean> {
+    return (await readdir(dirname(this.#inside))).some((name) => /^(live|draft)-/.test(name));
   }
 
   async readChunks(): Promise<void> {

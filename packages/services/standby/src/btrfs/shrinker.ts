@@ -71,12 +71,12 @@ export class Shrinker {
     this.#run.abort();
   }
 
-  isDue(image: Pick<Image, "reservedBytes" | "sizeBytes">): boolean {
+  async isDue(image: Pick<Image, "reservedBytes" | "sizeBytes">): Promise<boolean> {
     const nowMs = this.#host.clock.monotonicMs();
     if (nowMs < this.#busyAtMs + quietMs || !this.#afterFailure.isOver(nowMs)) return false;
     if (nowMs < this.#lookedAtMs + lookMs) return false;
     this.#lookedAtMs = nowMs;
-    return this.#next(this.#layoutOf(image)) !== undefined;
+    return this.#next(await this.#layoutOf(image)) !== undefined;
   }
 
   /** Takes steps until none is left. A pool that cannot shrink only stays large, so it never rejects. */
@@ -103,7 +103,8 @@ export class Shrinker {
         await this.#image.commit();
         await this.#image.readChunks();
         const { chunks } = this.#image;
-        const layout = this.#layoutOf({ ...(await this.#image.blocks()), sizeBytes: await this.#image.sizeBytes() });
+        const sizeBytes = await this.#image.sizeBytes();
+        const layout = await this.#layoutOf({ ...(await this.#image.blocks()), sizeBytes });
         // A trim moves chunks up on purpose.
         const step = hasTrimmed ? nextTrim(layout) : this.#next(layout);
         if (step === undefined) return true;
@@ -123,10 +124,11 @@ export class Shrinker {
     }
   }
 
-  #layoutOf({ reservedBytes, sizeBytes }: Pick<Image, "reservedBytes" | "sizeBytes">): Layout {
+  async #layoutOf({ reservedBytes, sizeBytes }: Pick<Image, "reservedBytes" | "sizeBytes">): Promise<Layout> {
+    const hasLiveFiles = await this.#image.hasLiveFiles();
     const { dataBytes = reservedBytes, metadataBytes = 0 } = this.#image.meter.allocation() ?? {};
     const newChunkBytes = Math.max(chunkBytes, Math.min(this.#image.meter.maxChunkBytes(), sizeBytes / 10));
-    return { chunks: this.#image.chunks, dataBytes, metadataBytes, reservedBytes, newChunkBytes };
+    return { chunks: this.#image.chunks, dataBytes, metadataBytes, reservedBytes, newChunkBytes, hasLiveFiles };
   }
 
   #next(layout: Layout): Shrink | undefined {

@@ -107,6 +107,8 @@ export interface Layout {
   /** The size that a new chunk may have. */
   readonly newChunkBytes: number;
   readonly reservedBytes: number;
+  /** True if a program may write to it. Unlike a copy, it does not try again after `ENOSPC`. */
+  readonly hasLiveFiles: boolean;
 }
 
 /** A step that gives room back to the disk. */
@@ -127,13 +129,27 @@ export function bytesOf(chunks: readonly Chunk[]): number {
   return chunks.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
+function dataChunkBytes({ chunks }: Layout): number {
+  return bytesOf(chunks.filter(({ isData }) => isData));
+}
+
+/**
+ * What a cut must leave behind the last chunk. A program keeps `chunkBytes` of room: in its chunks, or else for a whole new one. Btrfs may make that
+ * just before the cut, and would close it to writes if it crossed the cut.
+ */
+function leastTailBytes(layout: Layout): number {
+  const needsChunk = layout.hasLiveFiles && dataChunkBytes(layout) - layout.dataBytes < chunkBytes;
+  return marginBytes + (needsChunk ? layout.newChunkBytes : 0);
+}
+
 /** The next step that frees much. */
-export function nextShrink({ chunks, dataBytes, reservedBytes, newChunkBytes }: Layout): Shrink | undefined {
+export function nextShrink(layout: Layout): Shrink | undefined {
+  const { chunks, dataBytes, reservedBytes, newChunkBytes } = layout;
   const tailBytes = reservedBytes - endOf(chunks);
   // The time of a cut grows with what it frees, so it leaves the program as much.
-  if (tailBytes >= 2 * chunkBytes)
+  if (tailBytes >= 2 * Math.max(chunkBytes, leastTailBytes(layout)))
     return { type: "cut", toBytes: roundUp(reservedBytes - Math.min(tailBytes / 2, 16 * chunkBytes)) };
-  const groupBytes = bytesOf(chunks.filter(({ isData }) => isData));
+  const groupBytes = dataChunkBytes(layout);
   // Btrfs keeps small, medium and large extents in chunks of their own.
   if (groupBytes - dataBytes >= Math.max(3 * newChunkBytes, dataBytes / 5))
     return { type: "pack", percent: Math.floor((100 * dataBytes) / groupBytes) + 1 };
@@ -142,11 +158,13 @@ export function nextShrink({ chunks, dataBytes, reservedBytes, newChunkBytes }: 
   return hasGap && last !== undefined ? { type: "move", chunk: last } : undefined;
 }
 
-/** The next step that frees the rest. It leaves the program little room for a moment, and a busy one soon undoes it, so it is taken seldom. */
-export function nextTrim({ chunks, dataBytes, metadataBytes, reservedBytes }: Layout): Shrink | undefined {
-  const tidyBytes = Math.max(leastResizeBytes, roundUp(endOf(chunks) + marginBytes));
-  // Btrfs empties a chunk only if the others and one new chunk can take its blocks, and a new one then has 16 MiB.
-  if (Math.max(dataBytes, metadataBytes) <= 12 * mebibyte && tidyBytes >= leastResizeBytes + 2 * marginBytes) {
+/** The next step that frees the rest. A busy pool soon undoes it, so it is taken seldom. */
+export function nextTrim(layout: Layout): Shrink | undefined {
+  const { chunks, dataBytes, metadataBytes, reservedBytes, hasLiveFiles } = layout;
+  const tidyBytes = Math.max(leastResizeBytes, roundUp(endOf(chunks) + leastTailBytes(layout)));
+  // Btrfs empties a chunk only if the others and one new chunk can take its blocks, and a new one then has 16 MiB. That leaves no room for a program.
+  const isTiny = !hasLiveFiles && Math.max(dataBytes, metadataBytes) <= 12 * mebibyte;
+  if (isTiny && tidyBytes >= leastResizeBytes + 2 * marginBytes) {
     // Btrfs makes small chunks only while its file system is small. A large chunk would leave no place for them.
     const chunk = chunks.find(({ startBytes, bytes }) => startBytes < leastResizeBytes && bytes > marginBytes);
     return chunk === undefined ? { type: "cut", toBytes: leastResizeBytes } : { type: "move", chunk };
