@@ -1,9 +1,12 @@
 /** Pools that follow their data, on a real disk of 3 GiB. */
+import { once } from "node:events";
 import { statfsSync, statSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { dirname } from "node:path";
 import { noLimitBytes } from "@revoada/workload/internal/objects";
 import { describe, expect, test, vi } from "vitest";
+import { MountedImage } from "../src/btrfs/mounted-image.ts";
+import { Shrinker } from "../src/btrfs/shrinker.ts";
 import { defaultTiers } from "../src/core/retention.ts";
 import { mebibyte } from "../src/core/space.ts";
 import type { Pool } from "../src/node/pool.ts";
@@ -58,13 +61,13 @@ describe.skipIf(!canRun)("a volume without a limit", { timeout: 180_000 }, () =>
   });
 
   test.for([
-    ["a small pool", "head -c 9M /dev/urandom >file", 560],
-    ["full chunks", "fallocate -l 660M file", 1_248],
-  ] as const)("leaves its program room during each cut, with %s", async ([, script, mebibytes]) => {
-    const parts = await primaryOf(unlimited, "ext4");
+    ["few files", "head -c 9M /dev/urandom >file"],
+    ["a chunk that is half full", "fallocate -l 128M file"],
+  ] as const)("leaves its program room during each cut, with %s", async ([, script]) => {
+    const parts = await primaryOf(unlimited);
     const live = (await parts.role.admit(async () => undefined)) as string;
     shell(live, `${script}; sync -f .; fallocate -l 1G large; sync -f .`);
-    await expect.poll(() => takenMebibytes(parts.pool), patiently).toBeGreaterThan(1_500);
+    await expect.poll(() => takenMebibytes(parts.pool), patiently).toBeGreaterThan(1_024);
     // A cut truncates the file while the file system is at its smallest.
     await using handle = await open(import.meta.filename);
     const prototype = Object.getPrototypeOf(handle) as FileHandle;
@@ -74,10 +77,13 @@ describe.skipIf(!canRun)("a volume without a limit", { timeout: 180_000 }, () =>
       rooms.push(freeMebibytes(live));
       return truncate.call(this, bytes);
     });
+    using runs = vi.spyOn(Shrinker.prototype, "runIfDue");
     shell(live, "rm large");
     await parts.pool.reclaim();
-    await untilShrunk(parts, parts.pool, mebibytes);
+    await untilShrunk(parts, parts.pool, 640);
+    await Promise.all(runs.mock.results.map(({ value }) => value));
     expect(Math.min(...rooms)).toSatisfy((room: number) => room > 250 && room < 600);
+    expect(takenMebibytes(parts.pool), "a cut has gone through its chunk").toBeGreaterThan(288);
   });
 
   test("that fills the disk gets ENOSPC, keeps its way back, and leaves room for the node and for its neighbour", async () => {
@@ -113,6 +119,28 @@ describe.skipIf(!canRun)("a volume without a limit", { timeout: 180_000 }, () =>
     await expect.poll(() => freeMebibytes(live), patiently).toBeGreaterThan(1_500);
     shell(live, "head -c 100M /dev/zero >more; sync more");
   });
+});
+
+test.skipIf(!canRun)("a copy that gets live files during a cut has its room back first", async () => {
+  const { pool, disk } = await machine("ext4");
+  await pool.createLive(1, {}, signal);
+  await pool.snapshot(1, snapshot(1));
+  await pool.deleteLive(1);
+  shell(rootOf(pool), "fallocate -l 700M large; sync -f .");
+  await expect.poll(() => takenMebibytes(pool), patiently).toBeGreaterThan(700);
+  const { cut } = MountedImage.prototype;
+  let isCutting = false;
+  using _ = vi.spyOn(MountedImage.prototype, "cut").mockImplementation(async function (this: MountedImage, ...given) {
+    isCutting = true;
+    await once(given[1], "abort");
+    await cut.apply(this, given).finally(() => (isCutting = false));
+  });
+  shell(rootOf(pool), "rm large");
+  await pool.reclaim();
+  await expect.poll(() => (disk.skippedMs += 60_000) && isCutting, patiently).toBe(true);
+  await pool.createLive(2, { snapshot: snapshot(1) }, signal);
+  expect(isCutting).toBe(false);
+  expect(freeMebibytes(pool.pathOf(2))).toBeGreaterThan(700);
 });
 
 test.skipIf(!canRun)("a limit is raised, lowered and removed under a running program", async () => {

@@ -9,6 +9,8 @@ export interface PoolSpace {
   limit(poolBytes: number): Promise<void>;
   /** Moves data out of sparsely used block groups, whose room metadata can then take. */
   balance(): Promise<void>;
+  /** Ends a cut that was planned for a pool without live files. */
+  noteLiveFiles?(): Promise<void>;
   /** Runs a small change that must also succeed in a full pool. It may run several times. */
   withReserve<Result>(work: () => Promise<Result>): Promise<Result>;
 }

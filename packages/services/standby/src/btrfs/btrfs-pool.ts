@@ -112,7 +112,7 @@ export class BtrfsPool implements Pool {
     if (snapshot !== undefined) {
       const from = await this.#snapshotPath(snapshot);
       await this.#space.withReserve(() => btrfs("subvolume", "snapshot", from, this.pathOf(since)));
-      return;
+      return this.#space.noteLiveFiles?.();
     }
     for (const unfinished of await this.#entries("draft-")) {
       await deleteTree(unfinished);
@@ -122,6 +122,7 @@ export class BtrfsPool implements Pool {
     // The `cp` of a killed daemon may still be writing to its own path.
     const draft = join(this.#root, `draft-${randomUUID()}`);
     await btrfs("subvolume", "create", draft);
+    await this.#space.noteLiveFiles?.();
     if (write !== undefined) await this.#importFiles(write(draft), signal);
     else if (directory === undefined) await chmod(draft, 0o777);
     else {

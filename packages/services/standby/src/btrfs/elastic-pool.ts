@@ -127,6 +127,13 @@ export class ElasticPool implements PoolSpace {
     await this.#image.pack(75, this.#signal);
   }
 
+  async noteLiveFiles(): Promise<void> {
+    this.#shrinker.postpone();
+    if (!this.#shrinker.isCutting) return;
+    await this.#running.get("shrink");
+    await this.fit();
+  }
+
   withReserve<Result>(work: () => Promise<Result>): Promise<Result> {
     return this.#reserve.spendOn(work);
   }
@@ -141,8 +148,7 @@ export class ElasticPool implements PoolSpace {
       if (needsResize && !this.#shrinker.isCutting) this.#start("resize", () => this.#resize());
       if (this.#areChunksStale(image.allocatedBytes)) this.#start("chunks", () => this.#readChunks());
       if (this.isBusy) this.#shrinker.postpone();
-      else if (image.isElastic && this.#disk.isElastic() && (await this.#shrinker.isDue(image)))
-        this.#start("shrink", () => this.#shrinker.run());
+      else if (image.isElastic && this.#disk.isElastic()) this.#start("shrink", () => this.#shrinker.runIfDue(image));
       if (!needsBlocks && !needsResize) this.#failures.clear();
     });
   }

@@ -71,23 +71,20 @@ export class Shrinker {
     this.#run.abort();
   }
 
-  async isDue(image: Pick<Image, "reservedBytes" | "sizeBytes">): Promise<boolean> {
-    const nowMs = this.#host.clock.monotonicMs();
-    if (nowMs < this.#busyAtMs + quietMs || !this.#afterFailure.isOver(nowMs)) return false;
-    if (nowMs < this.#lookedAtMs + lookMs) return false;
-    this.#lookedAtMs = nowMs;
-    return this.#next(await this.#layoutOf(image)) !== undefined;
-  }
-
   /** Takes steps until none is left. A pool that cannot shrink only stays large, so it never rejects. */
-  async run(): Promise<void> {
+  async runIfDue(image: Pick<Image, "reservedBytes" | "sizeBytes">): Promise<void> {
     const { clock, logger } = this.#host;
+    const nowMs = clock.monotonicMs();
+    if (nowMs < this.#busyAtMs + quietMs || !this.#afterFailure.isOver(nowMs)) return;
+    if (nowMs < this.#lookedAtMs + lookMs) return;
+    this.#lookedAtMs = nowMs;
     this.#run = new AbortController();
-    const signal = AbortSignal.any([this.#host.signal, this.#run.signal]);
+    const { signal: interrupted } = this.#run;
     try {
-      if (await this.#takeSteps(signal)) return;
+      if (this.#next(await this.#layoutOf(image)) === undefined) return;
+      if (await this.#takeSteps(AbortSignal.any([this.#host.signal, interrupted]))) return;
     } catch (error) {
-      if (!signal.aborted) logger.info("cannot shrink a pool", { error });
+      if (!interrupted.aborted && !this.#host.signal.aborted) logger.info("cannot shrink a pool", { error });
     } finally {
       this.explainedBytes = 0;
     }
