@@ -61,7 +61,7 @@ describe.skipIf(!canRun)("a volume without a limit", { timeout: 180_000 }, () =>
   });
 
   test.for([
-    ["few files", "head -c 9M /dev/urandom >file"],
+    ["few files", "head -c 6M /dev/urandom >file"],
     ["a chunk that is half full", "fallocate -l 128M file"],
   ] as const)("leaves its program room during each cut, with %s", async ([, script]) => {
     const parts = await primaryOf(unlimited);
@@ -77,13 +77,16 @@ describe.skipIf(!canRun)("a volume without a limit", { timeout: 180_000 }, () =>
       rooms.push(freeMebibytes(live));
       return truncate.call(this, bytes);
     });
+    using cuts = vi.spyOn(MountedImage.prototype, "cut");
     using runs = vi.spyOn(Shrinker.prototype, "runIfDue");
     shell(live, "rm large");
     await parts.pool.reclaim();
     await untilShrunk(parts, parts.pool, 640);
     await Promise.all(runs.mock.results.map(({ value }) => value));
     expect(Math.min(...rooms)).toSatisfy((room: number) => room > 250 && room < 600);
-    expect(takenMebibytes(parts.pool), "a cut has gone through its chunk").toBeGreaterThan(288);
+    expect(Math.min(...cuts.mock.calls.map(([bytes]) => bytes / mebibyte)), "a cut into its chunk").toBeGreaterThan(
+      288,
+    );
   });
 
   test("that fills the disk gets ENOSPC, keeps its way back, and leaves room for the node and for its neighbour", async () => {
