@@ -1,11 +1,11 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { LeaseId } from "@revoada/fabric";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { withoutHistory } from "../src/core/history.ts";
 import type { KeptPoint } from "../src/core/points.ts";
 import { defaultTiers } from "../src/core/retention.ts";
-import { mebibyte } from "../src/core/space.ts";
+import { mebibyte, RewriteBudget } from "../src/core/space.ts";
 import { PointKeeper } from "../src/node/point-keeper.ts";
 import { PrimaryRole } from "../src/node/primary-role.ts";
 import type { Store } from "../src/node/store.ts";
@@ -221,9 +221,14 @@ describe.skipIf(!canRun).each(backings)(
       await role.step();
       await ballastPoints(role, pool.pathOf(1), 1, ["manual", "update", "manual"]);
       const usedBytes = () => role.step().then(async () => (await pool.space()).usedBytes);
+      using rewriteEnded = vi.spyOn(RewriteBudget.prototype, "spend");
       for (const round of ["a", "b", "c", "d"]) {
+        rewriteEnded.mockClear();
         shell(pool.pathOf(1), wasteBlocks(round, 40));
+        await expect.poll(() => usedBytes().then(() => rewriteEnded), patiently).toHaveBeenCalled();
         await expect.poll(usedBytes, patiently).toBeLessThan(64 * mebibyte);
+        // The shell blocks the node, which must first see what the rewrite has left.
+        await role.step();
       }
       expect(role.report().history).toMatchObject({ givenUp: [], kept: { length: 3 } });
     });

@@ -58,6 +58,7 @@ class SubvolumeSpace implements PoolSpace {
   #limited: string | undefined;
   #last = { sharedBytes: -1, usedBytes: 0 };
   #changes = 0;
+  #looksSinceChange = 0;
 
   constructor(root: string, meter: Meter, spareBytes: () => Promise<number>) {
     this.#root = root;
@@ -67,8 +68,12 @@ class SubvolumeSpace implements PoolSpace {
 
   async measure(): Promise<Space> {
     const shared = await this.#meter.space();
-    if (shared.usedBytes !== this.#last.sharedBytes) {
+    const hasChanged = shared.usedBytes !== this.#last.sharedBytes;
+    this.#looksSinceChange = hasChanged ? 0 : this.#looksSinceChange + 1;
+    // Quotas are counted at the end of a commit, after the file system's own figure. So they are read again, after growing pauses.
+    if (hasChanged || (this.#looksSinceChange >= 8 && Number.isInteger(Math.log2(this.#looksSinceChange))))
       this.#last = { sharedBytes: shared.usedBytes, usedBytes: await usedBytesOf(this.#root) };
+    if (hasChanged) {
       this.#changes += 1;
       if (this.#changes % changesPerSweep === 0)
         await btrfs("qgroup", "clear-stale", this.#root).catch(ignore("it needs btrfs-progs 6.1, and is tried again"));
